@@ -28,7 +28,7 @@ const fixedInput = {
 } as const;
 const noRecords = { users: new Map(), sets: new Map(), reserved: new Map() };
 /** Using only one backend per route keeps the run short. */
-const backendCount = 4;
+const backendCount = 7;
 
 /** The state that outlives a balancer, in the agent and on disk. */
 export interface Stored {

@@ -18,6 +18,8 @@ export interface Labels {
 	readonly isProtected: boolean;
 	/** Changing this option needs a reload. */
 	readonly compresses: boolean;
+	/** Whether `apiUrl` has its own route. */
+	readonly hasApi?: boolean;
 }
 
 export interface Container extends Labels {
@@ -47,7 +49,11 @@ export class Containers {
 	}
 
 	/** Starts a container. By default, it gets the next name in sequence. */
-	start(site: Site, { isProtected, compresses }: Labels, name = `${site.name}-${this.history.length}`): void {
+	start(
+		site: Site,
+		{ isProtected, compresses, hasApi = false }: Labels,
+		name = `${site.name}-${this.history.length}`,
+	): void {
 		const world = this.#world;
 		let number = 2;
 		while (this.byAddress.has(`172.17.0.${number}`)) number++;
@@ -55,7 +61,7 @@ export class Containers {
 		const address = `172.17.0.${number}`;
 		const listensFromMs = world.nowMs + world.pick([0, 0, 300, 2_500]);
 		const times = { startedMs: world.nowMs, listensFromMs, stoppedMs: Infinity };
-		const container = { name, site, address, isProtected, compresses, ...times };
+		const container = { name, site, address, isProtected, compresses, hasApi, ...times };
 		world.trace?.(`EVENT start ${JSON.stringify({ ...container, site: undefined })}`);
 
 		this.byAddress.set(address, container);
@@ -74,7 +80,7 @@ export class Containers {
 
 	/** Returns what the registrator reports. */
 	services(): readonly ContainerService[] {
-		return [...this.byAddress.values()].flatMap(({ name, site, address, isProtected, compresses }) => {
+		return [...this.byAddress.values()].flatMap(({ name, site, address, isProtected, compresses, hasApi }) => {
 			const service = (suffix: string, url: string, allows: boolean): ContainerService => ({
 				...{ id: name + suffix, name: site.name + suffix, address, port: 80, status: "passing" },
 				meta: {
@@ -83,11 +89,17 @@ export class Containers {
 					...(compresses && { route_compress: "true" }),
 				},
 			});
-			const main = service("", site.url, isProtected);
-			return site.protectedUrl === undefined ? [main] : [main, service("-admin", site.protectedUrl, true)];
+			return [
+				service("", site.url, isProtected),
+				...(site.protectedUrl === undefined ? [] : [service("-admin", site.protectedUrl, true)]),
+				...(hasApi ? [service("-api", apiUrl(site), isProtected)] : []),
+			];
 		});
 	}
 }
+
+/** Returns the path that an update can take out of the site's route. */
+export const apiUrl = ({ url }: Site) => `${url}api/`;
 
 export function urlsOf({ url, protectedUrl }: Site): readonly string[] {
 	return protectedUrl === undefined ? [url] : [url, protectedUrl];

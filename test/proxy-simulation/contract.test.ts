@@ -9,7 +9,9 @@ import { HaproxyClient, HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "
 import { nodeClock } from "../../lib/node/index.ts";
 import { haproxyCommand } from "../../template/balancer/proxy/built-in.ts";
 import { routePaths } from "../../template/balancer/proxy/files.ts";
+import { parseUndeliveredRequests } from "../../template/balancer/proxy/retrying-requests.ts";
 import {
+	backendCountersCommand,
 	countersCommand,
 	mapText,
 	parseCounters,
@@ -55,7 +57,7 @@ function model(paths: Paths, pem: string): Subject {
 	});
 	const holdRequest = () => {
 		const [worker] = host.workers;
-		const stream = { backend: "route_1" };
+		const stream = { backend: "route_1", retries: 1 };
 		worker?.streams.add(stream);
 		return () => {
 			worker?.streams.delete(stream);
@@ -158,8 +160,18 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 	const list = new RuntimeCertificates(paths.certificateList, async (command) => (await ask(command)).trim());
 	await list.set(`${paths.certificates}/c.pem`, "c.test", pem);
 
+	const openRequests = async (command = countersCommand) =>
+		parseCounters(await ask(command)).filter(({ server }) => !server);
+
+	// A request that is being retried can be found and ended.
+	const endRefusedRequest = holdRequest();
+	const listRetried = async () => parseUndeliveredRequests(await ask("show sess all")).filter(({ retries }) => retries);
+	await expect.poll(listRetried).toMatchObject([{ backend: "route_1", isAcrossLink: false }]);
+	for (const { pointer } of await listRetried()) seen.push(await ask(`shutdown session ${pointer}`));
+	await expect.poll(() => openRequests(backendCountersCommand("route_1"))).toMatchObject([{ open: 0 }]);
+	endRefusedRequest();
+
 	const endRequest = holdRequest();
-	const openRequests = async () => parseCounters(await ask(countersCommand)).filter(({ server }) => !server);
 	await expect.poll(async () => (await openRequests()).map(({ open }) => open)).toEqual([1, 0]);
 
 	// A reload discards all changes, keeps the request in the old worker, and opens the master socket at its original

@@ -53,6 +53,7 @@ export const changes: readonly Event[] = [
 	(scene, site) => scene.containers.start(site, changed(scene, labelsOf(scene, site))),
 	(scene, site) => recreate(scene, site, labelsOf(scene, site)),
 	(scene, site) => recreate(scene, site, changed(scene, labelsOf(scene, site))),
+	(scene, site) => recreate(scene, site, { ...labelsOf(scene, site), hasApi: true }),
 	renewCertificate,
 
 	async function renewDuringReload(scene, site) {

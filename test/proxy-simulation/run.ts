@@ -54,7 +54,10 @@ async function runEvents(scene: Scene, events: typeof changes, visitors: Visitor
 	const { world } = scene;
 	let isBusy = true;
 	const visit = async () => {
-		for (; isBusy; await world.sleep(0, 200)) world.start(visitors.visit(world.pick(sites)));
+		for (; isBusy; await world.sleep(0, 200)) {
+			const site = world.pick(sites);
+			world.start(world.chance(0.2) ? visitors.visitApi(site) : visitors.visit(site));
+		}
 	};
 	world.start(visit());
 

@@ -82,6 +82,20 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		await site.balancer.until(`${labels.route}/cart`, "shop");
 	});
 
+	test("a request does not pass an allow list that the deployment adds for its path", async () => {
+		const labels = { route: "http://paths.test" };
+		await stopDuringDeployment("paths", labels);
+		await expect.poll(isHolding).toBe(true);
+
+		const reply = site.balancer.ask(`${labels.route}/admin/users`);
+		await expect.poll(countHeld).toBe(1);
+		const admin = { route_2: `${labels.route}/admin`, route_2_allow: "192.0.2.0/24" };
+		await register(site.agent.client, "paths/paths", site.shop, { ...labels, ...admin });
+
+		expect((await reply).status).toBe(307);
+		await site.balancer.until(`${labels.route}/admin/users`, 403);
+	});
+
 	test("a TCP connection waits too", async () => {
 		const labels = { route: `tcp://:${tcpPort}` };
 		await stopDuringDeployment("tcp", labels);

@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { freezeTree } from "../support/balancer.ts";
 import { outcome, whileRunning } from "../support/programs.ts";
-import { readUntilClosed, useMachines } from "./machines.ts";
+import { countOpen, readCounters, readUntilClosed, useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";
 
 const { m1, m2, network, agent, causes } = useMachines({ isFreshForEachTest: true });
@@ -118,6 +118,32 @@ test("a ban hits visitors, but not containers that call an internal name", async
 
 	await agent().client.kv.delete(key);
 	await m1.balancer.until("http://unknown.test/", 404, { from: web });
+});
+
+test("requests and connections that wait for an update do not pass if it excludes their caller", async () => {
+	const [route, tcpRoute] = ["http://notes.internal", "tcp://queue.internal:15434"];
+	const [notes, queue] = [await application("notes"), await database("queue")];
+	const run = async (route_callers: string) => {
+		await m1.run("notes", notes, { route, route_callers, disco_project: "shop" });
+		await m1.run("queue", queue, { route: tcpRoute, route_callers, disco_project: "shop" });
+	};
+	await run("project,billing");
+	await expect.poll(() => db(billing, 15434)).toBe("queue");
+	await m1.balancer.until(route, "notes", { from: billing });
+	await m1.balancer.oldWorkersEnded();
+
+	for (const name of ["notes", "queue"]) await m1.remove(name);
+	const isInRotation = async () =>
+		(await readCounters(m1)).some(({ server = "", inRotation }) => /notes|queue/.test(server) && inRotation);
+	await expect.poll(isInRotation).toBe(false);
+
+	const post = (from: string) => m1.balancer.ask(route, { from, method: "POST", body: from });
+	const replies = Promise.all([post(web), post(billing), db(web, 15434), db(billing, 15434)]);
+	await expect.poll(() => countOpen(m1)).toBe(4);
+	await run("project");
+
+	expect(await replies).toMatchObject([{ status: 200 }, { status: 307 }, "queue", expect.stringMatching(refused)]);
+	expect(notes.posts).toEqual([web]);
 });
 
 test("a longer path keeps its own callers and rules", async () => {

@@ -8,7 +8,7 @@ import { freePort } from "../agent/support.ts";
 import { Browser } from "../support/crowd/browser.ts";
 import { type CrowdOptions, startCrowd } from "../support/crowd/index.ts";
 import { background } from "../support/programs.ts";
-import { type LinkedMachine, useMachines } from "./machines.ts";
+import { countOpen, type LinkedMachine, useMachines } from "./machines.ts";
 import { startShop } from "./order-shop.ts";
 import { register } from "./support.ts";
 
@@ -154,6 +154,23 @@ test("a POST that a reused connection has handed back waits while its route has 
 
 	expect((await outcomes).filter(({ failure }) => failure !== undefined)).toEqual([]);
 	expect(orders.toSorted()).toEqual(sent);
+});
+
+test("a POST that is being handed back does not reach a successor that protects its path", async () => {
+	const [route, orders] = ["http://guard.test", [] as string[]];
+	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
+	await Promise.all([previous.listen(), next.listen()]);
+	await m2.run("guard/guard-1", previous, { route });
+	await m1.balancer.until(route, 200);
+	previous.server.close().closeAllConnections();
+
+	const reply = m1.balancer.ask(`${route}/admin`, { method: "POST" }).catch(() => ({ status: 0 }));
+	await expect.poll(() => countOpen(m1)).toBe(1);
+	await m2.run("guard/guard-1", next, { route, route_2: `${route}/admin`, route_2_allow: "192.0.2.0/24" });
+
+	expect((await reply).status).not.toBe(200);
+	await m1.balancer.until(`${route}/admin`, 403);
+	expect(orders).toEqual([]);
 });
 
 test("a POST waits while the other machine's instance leaves its connection attempts unanswered", async () => {

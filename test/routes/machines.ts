@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, onTestFailed } from "vitest";
 import { ContainerFeed } from "../../images/container-feed.ts";
 import type { Caller, ContainerService } from "../../lib/catalog/container-instances.ts";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { whileRunning } from "../support/programs.ts";
@@ -146,6 +148,18 @@ export function useMachines({ isFreshForEachTest = false } = {}) {
 	const causes = async (address: string) =>
 		(await agent.client.consumers.requests({ address })).Requests.map(({ Cause }) => Cause);
 	return { m1, m2, network, causes, agent: () => agent };
+}
+
+export async function readCounters({ dir }: LinkedMachine) {
+	return parseCounters(await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, countersCommand, 10_000));
+}
+
+/** Returns the number of requests and connections that are open in a machine's routes. */
+export async function countOpen(machine: LinkedMachine): Promise<number> {
+	const backends = (await readCounters(machine)).filter(
+		({ backend, server }) => backend.startsWith("route_") && !server,
+	);
+	return backends.reduce((sum, { open }) => sum + open, 0);
 }
 
 /** Returns what a TCP server sends until it closes the connection, or the error code. */

@@ -3,7 +3,15 @@ import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { HaproxyMaster, isNotListening } from "../../../lib/haproxy/index.ts";
 import { logEvents } from "../../../lib/tools/log-events.ts";
 import type { RoutesConfig } from "../../config/index.ts";
-import { createTarget, findUnmanagedServers, RuntimeMap, type Target, type TargetStatus } from "../../haproxy/index.ts";
+import {
+	backendCountersCommand,
+	createTarget,
+	findUnmanagedServers,
+	parseCounters,
+	RuntimeMap,
+	type Target,
+	type TargetStatus,
+} from "../../haproxy/index.ts";
 import { BackendGoals } from "./backend-goals.ts";
 import { backendNumber } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
@@ -11,10 +19,13 @@ import { CertificateSync } from "./certificate-sync.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
 import { waitForHeldRequests } from "./held-requests.ts";
 import { mapEntries, numberedBackends } from "./map-entries.ts";
+import { findNarrowedBackends } from "./narrowed-backends.ts";
+import { refuseRetryingRequests } from "./retrying-requests.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 1_000;
 const idlePollMs = 6_000;
+const refusalPollMs = 50;
 const timeoutMs = 10_000;
 /** HAProxy counts as unresponsive once passes have been failing for this long. A reload explains shorter gaps. */
 const unresponsiveAfterMs = 2_000;
@@ -66,6 +77,8 @@ export class RouteDriver {
 	#served: Snapshot | undefined;
 	/** Whether the map and the certificates of the running process have been read. If not, the next pass reads them. */
 	#isProcessStateKnown = false;
+	/** The backends that have lost an address, and may still be retrying requests for it. */
+	readonly #narrowed = new Set<string>();
 	#reload: Reload | undefined;
 	#reloadCount = 0;
 	#version = 0;
@@ -160,6 +173,11 @@ export class RouteDriver {
 		const delayMs = this.#goals.reloadDelayMs;
 		if (delayMs > 0) await pause(delayMs, clock, this.#closing.signal);
 
+		// After a reload, requests that are about to be refused would be retried until their hold time ends.
+		const isRefusing = () => this.#narrowed.size > 0 && this.#failure === undefined && !this.#closing.signal.aborted;
+		const hasRefused = isRefusing();
+		while (isRefusing()) await pause(refusalPollMs, clock, this.#closing.signal);
+
 		const sendCommand = (command: string) => this.ask(command);
 		// A held request needs a server that HAProxy already has and that is not about to leave, so check both the applied
 		// and the desired snapshot.
@@ -170,7 +188,7 @@ export class RouteDriver {
 				return true;
 			},
 		);
-		return hasWaited || delayMs > 0;
+		return hasWaited || hasRefused || delayMs > 0;
 	}
 
 	/**
@@ -207,6 +225,7 @@ export class RouteDriver {
 	 */
 	async #processChanged(backends: readonly string[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 		this.#goals.processChanged(backends);
+		this.#narrowed.clear();
 		this.#isProcessStateKnown = false;
 		this.#version++;
 
@@ -239,7 +258,12 @@ export class RouteDriver {
 
 		const entries = mapEntries(snapshot, { backends: this.#goals.numbered, entries: this.#map.entries }, this.#config);
 		await this.#rereadOnFailure(async () => {
-			for (const [key, value] of this.#map.changedEntries(entries)) {
+			const changed = this.#map.changedEntries(entries);
+			const obsolete = this.#obsoleteKeys(entries).filter((key) => this.#map.entries.get(key) !== "held");
+			const keys = [...changed.map(([key]) => key), ...obsolete];
+			for (const name of findNarrowedBackends(keys, this.#map.entries, entries)) this.#narrowed.add(name);
+
+			for (const [key, value] of changed) {
 				// Three kinds of values are left for `#openAddresses`: a route's backend; `known`, which admits a container or
 				// a delivery from another balancer; and `acme:`, because an ACME order starts as soon as its challenge is
 				// served, so the entry must not get lost in a reload.
@@ -249,10 +273,11 @@ export class RouteDriver {
 
 			// Requests from a container wait until its IP address has a `known` entry. Delete those entries first, so that
 			// the next container with that address waits instead of being rejected while the other entries are being deleted.
-			const obsolete = this.#obsoleteKeys(entries).filter((key) => this.#map.entries.get(key) !== "held");
 			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
 			for (const key of obsolete.sort((a, b) => rank(a) - rank(b)))
 				await this.#applyClosing(() => this.#map.delete(key));
+
+			await this.#stopOutdatedRequests();
 		});
 
 		// If addresses were closed during a reload, add no servers until it is over. In the new process, the servers could
@@ -261,6 +286,31 @@ export class RouteDriver {
 
 		this.#rollout = { snapshot, entries, isComplete: false };
 		for (const backend of this.#goals.update(snapshot)) this.#target.wake(backend);
+	}
+
+	/**
+	 * Keeps the waiting requests of backends that have lost an address away from the servers that this pass adds. Held
+	 * requests look their address up again, so they only need to wait until the map is complete.
+	 */
+	async #stopOutdatedRequests(): Promise<void> {
+		const { clock, log } = this.#dependencies;
+
+		const busy = new Set<string>();
+		for (const name of this.#narrowed) {
+			const counters = this.hasBackend(name) ? parseCounters(await this.ask(backendCountersCommand(name))) : [];
+			if (counters.some(({ open }) => open > 0)) busy.add(name);
+		}
+
+		if (busy.size > 0) {
+			for (const name of busy) await this.#map.set(`hold://${name}/`, "held");
+
+			const count = await refuseRetryingRequests(busy, (command) => this.ask(command), clock, this.#closing.signal);
+			if (count > 0) log.warn(`refused ${count} waiting requests, because their address may now have another route`);
+		}
+
+		// The commands may have reached only the new process, so the old one must get no servers.
+		if (this.#narrowed.size > 0 && this.#reload !== undefined) this.#reload.hasClosedAddresses = true;
+		this.#narrowed.clear();
 	}
 
 	#obsoleteKeys(entries: Rollout["entries"]): string[] {

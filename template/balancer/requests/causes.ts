@@ -44,9 +44,12 @@ const linkCausesByState: Readonly<Record<string, string>> = {
 	"SH 502": "the mTLS link or the application closed the connection without a response",
 };
 
+const noInstance = "the route has no instance that is healthy and accepts connections";
+
 /** Explains the values that the template's rules put in `LogLine.rule`. `login` stands for forward auth. */
 const causesByRule: Readonly<Record<string, string>> = {
 	banned: "the client is banned (disco routes bans)",
+	hold: noInstance,
 	link: "the application closed the connection without a valid response",
 	unanswered: "the application closed the connection without a response",
 	password:
@@ -102,8 +105,7 @@ function describeAcceptedRequest(line: LogLine): string {
 	const { termination, status, server } = line;
 
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
-	if (server === "hold" || (server === "" && termination === "SC"))
-		return "the route has no instance that is healthy and accepts connections";
+	if (server === "hold" || (server === "" && termination === "SC")) return noInstance;
 
 	if (termination === "CH" && detectSymptom(line) === "abandoned")
 		return "the application did not respond, and the client gave up waiting";

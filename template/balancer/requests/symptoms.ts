@@ -33,7 +33,7 @@ export function detectSymptom(line: LogLine): Symptom | undefined {
 
 	const hasClientLeft = clientLeftWhileWaiting.test(termination);
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
-	const foundNoInstance = server === "hold" || (server === "" && termination === "SC");
+	const foundNoInstance = server === "hold" || rule === "hold" || (server === "" && termination === "SC");
 	if (foundNoInstance) return hasClientLeft && !hasWaited ? undefined : "hold-expired";
 	if (server === "") return undefined;
 

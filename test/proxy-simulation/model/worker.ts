@@ -8,6 +8,9 @@ export const version = "3.2.0";
 /** A request that a worker has accepted but not yet responded to. */
 export interface Stream {
 	readonly backend: string;
+	/** The number of its failed connection attempts. It is undefined while the request is held. */
+	retries?: number | undefined;
+	isShutDown?: boolean;
 }
 
 /** An HAProxy worker process. It reads the files once, and changes only through its Runtime API afterwards. */
@@ -18,6 +21,8 @@ export class Worker {
 	readonly streams = new Set<Stream>();
 	/** The backends that deny access to strangers. */
 	readonly protectedBackends = new Set<string>();
+	/** The number that identifies a stream in the Runtime API. */
+	readonly #serials = new Map<Stream, number>();
 	readonly #servers = createModel(version);
 	readonly #clock: Clock;
 	readonly #startedMs: number;
@@ -84,12 +89,13 @@ export class Worker {
 
 	/** Executes a command of the Runtime API, and returns the whole reply. */
 	execute(command: string): string {
-		const [verb, subject] = command.split(" ", 2);
+		const [verb, subject, argument = "-1"] = command.split(" ", 3);
 
 		if (subject === "map") return this.#executeForMap(command);
 		if (subject === "ssl") return `${this.certificates.execute(command)}\n\n`;
-		if (subject === "stat") return this.#counters();
+		if (subject === "stat") return this.#counters(argument);
 		if (subject === "sess") return this.#sessions();
+		if (subject === "session") return this.#shutDown(argument);
 		if (verb === "experimental-mode") return "\n\n";
 
 		this.#servers.uptimeS = Math.floor((this.#clock.monotonicMs() - this.#startedMs) / 1000);
@@ -109,15 +115,38 @@ export class Worker {
 		return "\n";
 	}
 
-	#counters(): string {
+	#counters(selected: string): string {
 		const open = (name: string) => [...this.streams].filter(({ backend }) => backend === name).length;
-		const rows = [...this.backends.keys()].map((name) => `${name},BACKEND,${open(name)},\n`);
-		return `# pxname,svname,scur,\n${rows.join("")}\n`;
+		const names = selected === "-1" ? [...this.backends.keys()] : [selected];
+		if (!names.every((name) => this.backends.has(name))) return "No such proxy.\n\n";
+
+		return `# pxname,svname,scur,\n${names.map((name) => `${name},BACKEND,${open(name)},\n`).join("")}\n`;
 	}
 
 	#sessions(): string {
-		const own = "0x1: proto=sockpair\n  frontend=GLOBAL (id=0 mode=cli), listener=? (id=0)\n";
-		const request = "0x2: proto=tcpv4\n  frontend=web (id=2 mode=http), listener=? (id=1)\n  txn=0x3 status=-1\n";
-		return `${own}${request.repeat(this.streams.size)}\n`;
+		const own = "0x0: proto=sockpair\n  frontend=GLOBAL (id=0 mode=cli), listener=? (id=0)\n";
+		const requests = [...this.streams].map((stream) => {
+			const serial = this.#serials.get(stream) ?? this.#serials.size + 1;
+			this.#serials.set(stream, serial);
+
+			return [
+				`0x${serial}: id=${serial} proto=tcpv4`,
+				`  flags=0x0, conn_retries=${stream.retries ?? 0},`,
+				"  frontend=web (id=2 mode=http), listener=? (id=1)",
+				`  backend=${stream.backend} (id=3 mode=http)`,
+				"  txn=0x3 status=-1",
+				`  scb=0x4 state=${stream.retries === undefined ? "INI" : "TAR"}\n`,
+			].join("\n");
+		});
+		return `${own}${requests.join("")}\n`;
+	}
+
+	#shutDown(pointer: string): string {
+		const stream = [...this.streams].find((each) => `0x${this.#serials.get(each)}` === pointer);
+		if (stream === undefined) return "No such session (use 'show sess').\n\n";
+
+		stream.isShutDown = true;
+		this.streams.delete(stream);
+		return "\n";
 	}
 }

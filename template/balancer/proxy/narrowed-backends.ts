@@ -1,0 +1,47 @@
+import { backendNumber } from "./backends.ts";
+
+type Entries = ReadonlyMap<string, string>;
+
+/** Splits the key of a container's own entry into its IP address and the rest. */
+const callKeyPattern = /^call:\/\/([^/]+)\/(.*)$/;
+
+/**
+ * Returns the backends that lose an address when the route map changes from `before` to `after`, such as the backend of
+ * `/` when `/admin` gets its own route. `keys` are the keys that are added, changed or deleted.
+ */
+export function findNarrowedBackends(keys: Iterable<string>, before: Entries, after: Entries): ReadonlySet<string> {
+	const narrowed = new Set<string>();
+
+	for (const key of keys) {
+		// A container that has stopped has no requests left.
+		const caller = callKeyPattern.exec(key)?.[1];
+		if (caller !== undefined && !after.has(`caller://${caller}/`)) continue;
+
+		const [previous, next] = [lookUp(before, key), lookUp(after, key)];
+		if (previous === undefined || backendNumber(previous) === undefined) continue;
+		if (next !== previous && !next?.startsWith("acme:")) narrowed.add(previous);
+	}
+
+	return narrowed;
+}
+
+/** Returns the value that a request gets for this key, with the fallbacks of the template's frontends. */
+function lookUp(entries: Entries, key: string): string | undefined {
+	const url = callKeyPattern.exec(key)?.[2] ?? key;
+	const wildcard = url.replace(/(?<=:\/\/)[^./]+/, "*");
+
+	for (const candidate of [key, url, wildcard]) {
+		const value = findByPrefix(entries, candidate);
+		if (value !== undefined) return value;
+	}
+	return undefined;
+}
+
+/** Returns the value of the longest key that is a prefix. Such a key is equal to `key`, or ends with a slash. */
+function findByPrefix(entries: Entries, key: string): string | undefined {
+	for (let end = key.length; end > 1; end = key.lastIndexOf("/", end - 2) + 1) {
+		const value = entries.get(key.slice(0, end));
+		if (value !== undefined) return value;
+	}
+	return undefined;
+}

@@ -1,0 +1,78 @@
+import { type Clock, pause } from "../../../lib/env/index.ts";
+
+const pollMs = 50;
+/** The balancer at the other end of the mTLS link hands an undelivered request back within this time. */
+const handBackMs = 2_500;
+/** A connection attempt in a cluster times out after four seconds. */
+const attemptMsMax = 5_000;
+
+/** A request or TCP connection that has passed its backend's rules, and may still be sent to another server. */
+export interface UndeliveredRequest {
+	/** The argument for `shutdown session`. HAProxy reuses it, but not `serial`. */
+	readonly pointer: string;
+	readonly serial: string;
+	readonly backend: string;
+	readonly retries: number;
+	/** Whether it has reached another machine's balancer, which has neither responded nor handed it back. */
+	readonly isAcrossLink: boolean;
+}
+
+/** Parses the reply to `show sess all`. */
+export function parseUndeliveredRequests(reply: string): readonly UndeliveredRequest[] {
+	return reply.split(/^(?=0x)/m).flatMap((stream) => {
+		const field = (pattern: RegExp) => pattern.exec(stream)?.[1] ?? "";
+
+		// This is the state of the connection to the server. Before the end of the rules, it is INI.
+		const state = field(/^ {2}scb=.* state=(\w+)/m);
+		const isConnecting = /^(?:REQ|QUE|TAR|ASS|CON|CER)$/.test(state);
+		// The status cannot tell this, because it stays 425 after a request was handed back.
+		const isUnanswered = field(/^ {2}txn=.* rsp\.st=(\w+)/m) === "MSG_RPBEFORE";
+		const isAcrossLink = state === "EST" && isUnanswered && field(/^ {2}server=(\S+)/m).includes(".link-");
+		if (!isConnecting && !isAcrossLink) return [];
+
+		const [pointer, serial] = [field(/^(0x\w+):/), field(/ id=(\d+)/)];
+		const [backend, retries] = [field(/^ {2}backend=(\S+)/m), Number(field(/ conn_retries=(\d+)/))];
+		return { pointer, serial, backend, retries, isAcrossLink };
+	});
+}
+
+/**
+ * Ends the requests that HAProxy is retrying in these backends, and returns their number. HAProxy applies no rule
+ * between two attempts, and does not show a request's address, so any of them may now belong to another route. Waits
+ * for the outcome of attempts that are in progress, and spares the requests that arrive meanwhile. Throws the errors of
+ * `sendCommand`.
+ */
+export async function refuseRetryingRequests(
+	backends: ReadonlySet<string>,
+	sendCommand: (command: string) => Promise<string>,
+	clock: Clock,
+	signal: AbortSignal,
+): Promise<number> {
+	const list = async () => parseUndeliveredRequests(await sendCommand("show sess all"));
+	let undecided = (await list()).filter(({ backend }) => backends.has(backend));
+	const retriesAtFirst = new Map(undecided.map(({ serial, retries }) => [serial, retries]));
+	const startMs = clock.monotonicMs();
+
+	let refusedCount = 0;
+	while (undecided.length > 0 && !signal.aborted) {
+		const waitedMs = clock.monotonicMs() - startMs;
+		// A request across the link may have been delivered after its earlier retries, so only a new one counts.
+		const hasFailed = ({ serial, retries, isAcrossLink }: UndeliveredRequest) =>
+			isAcrossLink ? retries !== retriesAtFirst.get(serial) : retries > 0 || waitedMs > attemptMsMax;
+
+		for (const { pointer, serial } of undecided.filter(hasFailed)) {
+			await sendCommand(`shutdown session ${pointer}`);
+			retriesAtFirst.delete(serial);
+			refusedCount++;
+		}
+
+		const isOpen = ({ serial, isAcrossLink }: UndeliveredRequest) =>
+			retriesAtFirst.has(serial) && !(isAcrossLink && waitedMs > handBackMs);
+		if (!undecided.some(isOpen)) break;
+
+		await pause(pollMs, clock, signal);
+		undecided = (await list()).filter(({ serial }) => retriesAtFirst.has(serial));
+	}
+
+	return refusedCount;
+}

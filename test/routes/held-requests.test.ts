@@ -1,0 +1,141 @@
+import { hash } from "node:crypto";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
+import { routeHaproxies } from "../support/balancer.ts";
+import { useSite } from "./site.ts";
+import { type Question, register, startApplication } from "./support.ts";
+
+// A waiting request is either held, because its route has no instance, or retried, because the instance refuses it.
+
+describe.each(routeHaproxies())("HAProxy %s", (program) => {
+	const site = useSite(`-program=${program}`);
+	const ask = (command: string) =>
+		nodeHaproxyClient.ask({ path: join(site.dir, "data/run/haproxy.sock") }, command, 10_000);
+	const readCounters = async () =>
+		parseCounters(await ask(countersCommand)).filter(({ backend }) => backend.startsWith("route_"));
+	const countOpen = async () => (await readCounters()).reduce((sum, row) => sum + (row.server ? 0 : row.open), 0);
+
+	async function start(name: string) {
+		const application = await startApplication(site.host, name);
+		onTestFinished(() => application.close());
+		return application;
+	}
+
+	/** Serves a route once, and stops its only instance. `isRegistered` leaves that instance in the catalog. */
+	async function stopInstance(name: string, labels: Record<string, string>, url: string, isRegistered = false) {
+		const previous = await start("previous");
+		await register(site.agent.client, `${name}/${name}-1`, previous, labels);
+		await site.balancer.until(url, "previous");
+		await previous.close();
+		if (isRegistered) return;
+
+		await site.agent.client.agent.deregisterService(`${name}-1`);
+		const isInRotation = async () =>
+			(await readCounters()).some(({ server, inRotation }) => server?.startsWith(`${name}-1`) && inRotation);
+		await expect.poll(isInRotation).toBe(false);
+	}
+
+	/** Resolves with the status, which is 0 if the connection was closed. The body is the URL. */
+	const post = (url: string, question: Question = {}) =>
+		site.balancer.ask(url, { method: "POST", body: url, ...question }).then(
+			({ status }) => status,
+			() => 0,
+		);
+
+	beforeAll(async () => {
+		await site.agent.client.kv.put("disco/routes/users/staff", `ada:{SHA}${hash("sha1", "secret", "base64")}`);
+		await register(site.agent.client, "gate", site.shop, {});
+	});
+
+	const allow = { route_2_allow: "192.0.2.0/24" };
+	const viaProxy = { from: site.host, headers: { "x-forwarded-proto": "https" } };
+
+	test.each([
+		{ name: "allow", options: allow, status: 403 },
+		{ name: "password", options: { route_2_auth: "staff" }, status: 401 },
+		{ name: "login", options: { route_2_forward_auth: "gate/fail" }, status: 500 },
+		{ name: "wildcard", options: allow, status: 403, route: "http://*.wildcard.test", host: "a.wildcard.test" },
+		{ name: "proxy", options: allow, status: 403, route: "https://proxy.example.com", host: "proxy.example.com" },
+	])("a held request does not pass the rules that an update adds for its path: $name", async (row) => {
+		const { name, host = `${name}.test`, route = `http://${host}` } = row;
+		const [url, question] = [`http://${host}`, name === "proxy" ? viaProxy : {}];
+		await stopInstance(name, { route }, route.replace("*", "a"));
+
+		const replies = Promise.all([post(`${url}/admin/held`, question), post(`${url}/cart`, question)]);
+		await expect.poll(countOpen).toBe(2);
+
+		const next = await start("next");
+		const route_2 = `${route.split(":")[0]}://${host}/admin`;
+		await register(site.agent.client, `${name}/${name}-2`, next, { route, route_2, ...row.options });
+
+		const [guarded, open] = await replies;
+		expect([307, 503]).toContain(guarded);
+		// This request is only redirected if the reload overtakes its release.
+		expect([200, 307]).toContain(open);
+		expect(next.posts).toEqual(open === 200 ? [`${url}/cart`] : []);
+		await site.balancer.until(`${url}/admin/held`, row.status, question);
+	});
+
+	test("a held request follows its path to another service, and the others are served", async () => {
+		const route = "http://moves.test";
+		await stopInstance("moves", { route }, route);
+		const reloads = await site.balancer.reloads();
+
+		const [moved, stays] = [site.balancer.ask(`${route}/api/orders?page=2`), post(`${route}/cart`)];
+		await expect.poll(countOpen).toBe(2);
+		await register(site.agent.client, "api", site.shop, { route: `${route}/api` });
+		expect(await moved).toMatchObject({ status: 307, headers: { location: "//moves.test/api/orders?page=2" } });
+
+		await register(site.agent.client, "moves/moves-2", site.shop, { route });
+		expect([await stays, await site.balancer.reloads()]).toEqual([200, reloads]);
+	});
+
+	test.each([
+		{ name: "guarded", options: allow },
+		{ name: "split", options: {} },
+	])("a request that is being retried is refused once its path has another route: $name", async ({ name, options }) => {
+		const route = `http://${name}.test`;
+		await stopInstance(name, { route }, route, true);
+
+		const reply = post(`${route}/admin/held`);
+		await expect.poll(countOpen).toBe(1);
+		const next = await start("next");
+		await register(site.agent.client, `${name}/${name}-1`, next, { route, route_2: `${route}/admin`, ...options });
+
+		expect([0, 503]).toContain(await reply);
+		await site.balancer.until(route, "next");
+		expect(next.posts).toEqual([]);
+	});
+
+	test("a new path leaves the requests alone that an instance has accepted", async () => {
+		const [route, application] = ["http://busy.test", await start("busy")];
+		await register(site.agent.client, "busy", application, { route });
+		await site.balancer.until(route, "busy");
+
+		const upload = connect(site.balancer.httpPort, site.host);
+		onTestFinished(() => void upload.destroy());
+		upload.write("POST / HTTP/1.1\r\nhost: busy.test\r\ncontent-length: 2\r\n\r\na");
+		await once(application.server, "request");
+
+		await register(site.agent.client, "busy-api", site.shop, { route: `${route}/api` });
+		await site.balancer.until(`${route}/api`, "shop");
+		upload.write("b");
+		expect(String(await once(upload, "data"))).toContain("200 OK");
+	});
+
+	test("the log explains a request whose hold time has ended", async () => {
+		const route = "http://ends.test";
+		await stopInstance("ends", { route, route_hold: "2s" }, route);
+
+		expect(await post(route)).toBe(503);
+		const readLog = async () => (await site.agent.client.consumers.requests({ address: route })).Requests;
+		await expect
+			.poll(readLog)
+			.toContainEqual(expect.objectContaining({ Cause: expect.stringContaining("no instance") }));
+		expect(site.balancer.output()).not.toContain("Lua");
+	});
+});
