@@ -6,6 +6,7 @@ import { endpointText, type RunningServer, type Server, takesRequests } from "./
  * - `add` creates the server.
  * - `cookie` makes HAProxy recompute the backend's dynamic cookies, so that the server gets one.
  * - `check` enables the server's health check.
+ * - `down` takes the server out of rotation until its health check passes.
  * - `agent` enables or disables its agent check.
  * - `address`, `weight` and `state` set that property.
  */
@@ -13,6 +14,7 @@ export type Step =
 	| { readonly kind: "add"; readonly server: Server }
 	| { readonly kind: "cookie"; readonly name: string }
 	| { readonly kind: "check"; readonly name: string }
+	| { readonly kind: "down"; readonly name: string }
 	| { readonly kind: "agent"; readonly name: string; readonly enabled: boolean }
 	| { readonly kind: "address"; readonly name: string; readonly address: string; readonly port: number }
 	| { readonly kind: "weight"; readonly name: string; readonly weight: number }
@@ -131,8 +133,17 @@ function stepsAfterAdding(server: Server, goal: Goal): readonly Step[] {
 	if (hasCookies) steps.push({ kind: "cookie", name });
 	if (hasCheck(server, goal)) steps.push({ kind: "check", name });
 	if (agentChecked && state === "ready") steps.push({ kind: "agent", name, enabled: true });
+	if (server.startsDown && state === "ready") steps.push(...stepsToStartDown(name));
 	if (state !== "maint") steps.push({ kind: "state", name, state });
 	return steps;
+}
+
+/** HAProxy considers a server up when it leaves maintenance, so the server drains until it is marked as down. */
+function stepsToStartDown(name: string): readonly Step[] {
+	return [
+		{ kind: "state", name, state: "drain" },
+		{ kind: "down", name },
+	];
 }
 
 /**
@@ -175,6 +186,7 @@ function planChanges(
 	}
 
 	const isAgentControlled = current.agent === "on" && goal.seenReady?.has(name) === true;
+	if (desired.startsDown && current.state === "maint") steps.push(...stepsToStartDown(name));
 	if (current.state !== state && !isAgentControlled) steps.push({ kind: "state", name, state });
 	if (current.agent === "off") steps.push({ kind: "agent", name, enabled: true });
 }
@@ -202,6 +214,8 @@ export function formatStepCommand(backend: string, step: Step, options: (name: s
 			return `enable dynamic-cookie backend ${backend}`;
 		case "check":
 			return `enable health ${backend}/${step.name}`;
+		case "down":
+			return `set server ${backend}/${step.name} health down`;
 		case "agent":
 			return `${step.enabled ? "enable" : "disable"} agent ${backend}/${step.name}`;
 		case "address":

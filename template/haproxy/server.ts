@@ -18,6 +18,8 @@ export interface Server {
 	 * may require quoting.
 	 */
 	readonly options?: string;
+	/** Whether the server must pass its health check before it gets requests, after it has left maintenance. */
+	readonly startsDown?: boolean;
 }
 
 /** The current state of a server in the running HAProxy. */

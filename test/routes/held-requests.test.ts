@@ -1,11 +1,13 @@
 import { hash } from "node:crypto";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { routeHaproxies } from "../support/balancer.ts";
+import { call, createCallServer, protocols } from "./calls.ts";
 import { useSite } from "./site.ts";
 import { type Question, register, startApplication } from "./support.ts";
 
@@ -125,6 +127,62 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		await site.balancer.until(`${route}/api`, "shop");
 		upload.write("b");
 		expect(String(await once(upload, "data"))).toContain("200 OK");
+	});
+
+	test.each(protocols)("calls with %s wait for an instance that does not listen yet", async (protocol) => {
+		const [name, route] = [`slow-${protocol}`, `http://slow-${protocol}.test`];
+		const labels = { route, route_protocol: protocol };
+		const application = await createCallServer(protocol, site.host, site.certificate);
+		await application.listen();
+		await register(site.agent.client, `${name}/${name}-1`, application, labels);
+		await site.balancer.until(route, 200);
+
+		await application.close();
+		await site.agent.client.agent.deregisterService(`${name}-1`);
+		const servers = async () => (await readCounters()).filter(({ server }) => server?.startsWith(`${name}-1`));
+		await expect.poll(async () => (await servers()).some(({ inRotation }) => inRotation)).toBe(false);
+		const held = [call(site.balancer, route, "held"), call(site.balancer, route, "stream", { staysOpen: true })];
+		await expect.poll(countOpen).toBe(2);
+
+		await register(site.agent.client, `${name}/${name}-1`, application, labels);
+		await register(site.agent.client, `${name}/later`, site.shop, { route: `http://later-${protocol}.test` });
+		await site.balancer.until(`http://later-${protocol}.test`, "shop");
+		const starting = call(site.balancer, route, "starting");
+		await expect.poll(countOpen).toBe(3);
+
+		// The reload that another route needs must not strand the calls.
+		const route_timeout = `${70 + protocols.indexOf(protocol)}s`;
+		await register(site.agent.client, `${name}/other`, site.shop, { route: `${route}.other`, route_timeout });
+		const readConfig = () => readFileSync(join(site.dir, "data/run/haproxy.cfg"), "utf8");
+		await expect.poll(readConfig).toContain(`timeout server ${route_timeout}`);
+		await application.listen();
+
+		expect(await Promise.all([...held, starting])).toEqual([200, 200, 200]);
+		expect(application.calls.toSorted()).toEqual(["held", "starting", "stream"]);
+		await site.balancer.until(`${route}.other`, "shop");
+	});
+
+	test("calls with h2c avoid a replica that does not listen, after at most one failure if it has crashed", async () => {
+		const labels = { route: "http://pair.test", route_protocol: "h2c" };
+		const [first, second] = [await createCallServer("h2c", site.host), await createCallServer("h2c", site.host)];
+		await first.listen();
+		await register(site.agent.client, "pair/pair-1", first, labels);
+		await site.balancer.until(labels.route, 200);
+		await register(site.agent.client, "pair/pair-2", second, labels);
+		await expect.poll(async () => (await readCounters()).some(({ server }) => server?.startsWith("pair-2"))).toBe(true);
+
+		const countFailures = async () => {
+			let failures = 0;
+			for (let count = 0; count < 10; count++)
+				if ((await call(site.balancer, labels.route, "call")) !== 200) failures++;
+			return failures;
+		};
+		expect(await countFailures()).toBe(0);
+
+		await second.listen();
+		await expect.poll(() => countFailures().then(() => second.calls.length)).toBeGreaterThan(0);
+		await first.close();
+		expect(await countFailures()).toBeLessThanOrEqual(1);
 	});
 
 	test("the log explains a request whose hold time has ended", async () => {

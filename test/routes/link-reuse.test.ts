@@ -8,7 +8,8 @@ import { freePort } from "../agent/support.ts";
 import { Browser } from "../support/crowd/browser.ts";
 import { type CrowdOptions, startCrowd } from "../support/crowd/index.ts";
 import { background } from "../support/programs.ts";
-import { countOpen, type LinkedMachine, useMachines } from "./machines.ts";
+import { call, createCallServer } from "./calls.ts";
+import { countOpen, type LinkedMachine, readCounters, useMachines } from "./machines.ts";
 import { startShop } from "./order-shop.ts";
 import { register } from "./support.ts";
 
@@ -171,6 +172,33 @@ test("a POST that is being handed back does not reach a successor that protects 
 	expect((await reply).status).not.toBe(200);
 	await m1.balancer.until(`${route}/admin`, 403);
 	expect(orders).toEqual([]);
+});
+
+test("calls with h2c wait for the other machine's instance to listen", async () => {
+	const labels = { route: "http://calls.test", route_protocol: "h2c" };
+	const [previous, next] = [await createCallServer("h2c", host), await createCallServer("h2c", host)];
+	await previous.listen();
+	await m2.run("calls/calls-1", previous, labels);
+	for (const { balancer } of [m1, m2]) await balancer.until(labels.route, 200);
+	await previous.close();
+	await m2.remove("calls-1");
+
+	await m2.run("calls/calls-2", next, labels);
+	const isInRotation = async () =>
+		(await readCounters(m1)).some(({ server, inRotation }) => server?.includes("calls-2") && inRotation);
+	await expect.poll(isInRotation).toBe(true);
+
+	const undeliveredBefore = await countUndelivered();
+	const statuses = [
+		call(m1.balancer, labels.route, "unary"),
+		call(m1.balancer, labels.route, "stream", { staysOpen: true }),
+	];
+	await Promise.race([...statuses, expect.poll(countUndelivered).toBeGreaterThan(undeliveredBefore + 1)]);
+	await next.listen();
+	expect([await Promise.all(statuses), next.calls.toSorted()]).toEqual([
+		[200, 200],
+		["stream", "unary"],
+	]);
 });
 
 test("a POST waits while the other machine's instance leaves its connection attempts unanswered", async () => {

@@ -21,3 +21,21 @@ end)
 core.register_fetches("connection_history", function(txn)
 	return txn.f.bc_reused ~= nil and txn.f:bc_reused() == true and "reused" or "new"
 end)
+
+-- "lua.await_server SECONDS" waits until the server of the requested instance exists and is up.
+core.register_action("await_server", { "tcp-req", "http-req" }, function(txn, seconds)
+	-- The fetch fails if the server does not exist. Before HAProxy 3.1, true is returned as 1.
+	local _, is_up = pcall(txn.f.srv_is_up, txn.f, txn.f:be_name() .. "/" .. txn:get_var("sess.instance"))
+	if is_up == true or is_up == 1 then return act.CONTINUE end
+
+	local now_ms = txn.f:date(0, "ms")
+	local deadline_ms = txn:get_var("txn.deadline_ms") or now_ms + 1000 * seconds
+	txn:set_var("txn.deadline_ms", deadline_ms)
+
+	-- HAProxy logs an error if an action still waits after the sender has left.
+	local can_wait = txn.req:may_recv() or txn.http and txn.req:input() >= 32768
+	if now_ms >= deadline_ms or not can_wait then return act.CONTINUE end
+
+	act.wake_time(200)
+	return act.YIELD
+end, 1)

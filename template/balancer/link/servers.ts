@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { type Server, selectInstances } from "../../haproxy/index.ts";
 import { grpcServer } from "../options/grpc-servers.ts";
-import { serverLines } from "../options/protocol.ts";
+import { h2cCheck, serverLines } from "../options/protocol.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Claim } from "../routes/labels.ts";
 import type { RouteTable } from "../routes/types.ts";
@@ -110,9 +110,11 @@ function deliveryServers(instance: RouteInstance, protocol: LinkProtocol): reado
 	if (instance.Link?.way !== "local") return [];
 
 	const named = { name: deliveryName(instance, protocol), options: protocolOptions(protocol) };
+	const checked = protocol === "h2c" && { options: `${named.options} ${h2cCheck}`, startsDown: true };
 	const servers = selectInstances([instance]).instances.map(
 		({ address, port }): Server => ({
 			...named,
+			...checked,
 			address,
 			port,
 			weight: 0,

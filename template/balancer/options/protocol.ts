@@ -8,6 +8,12 @@ import { invalidValue } from "./values.ts";
  */
 export const serverLines = { http: "", h2c: "proto h2", https: "ssl verify none sni var(txn.server_name)" };
 
+/**
+ * HAProxy 3.2 does not retry a call whose h2c connection was refused. So such a server gets calls only while this check
+ * finds it listening.
+ */
+export const h2cCheck = "check rise 1 fall 1 inter 2s fastinter 200ms downinter 200ms";
+
 export const protocol: RouteOption<"h2c" | "https"> = {
 	label: "PROTOCOL",
 	example: "h2c",

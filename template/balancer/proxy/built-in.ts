@@ -4,6 +4,7 @@ import link from "../link/link.ctmpl";
 import linkLua from "../link/link.lua";
 import auth from "../options/auth.lua";
 import forwardAuth from "../options/forward-auth.lua";
+import h2c from "../options/h2c.lua";
 import hold from "../options/hold.lua";
 import { allOptions } from "../options/list.ts";
 import passwords from "../passwords/passwords.lua";
@@ -84,6 +85,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltInProxy>> = {
 			"passwords.lua": passwords,
 			"forward-auth.lua": forwardAuth,
 			"await-entry.lua": awaitEntry,
+			"h2c.lua": h2c,
 			"hold.lua": hold,
 			"link.lua": linkLua,
 			"unanswered.lua": unanswered,

@@ -1,5 +1,6 @@
 import { type Server, takesRequests } from "../../haproxy/index.ts";
 import { isLinked } from "../link/servers.ts";
+import { h2cCheck, serverLines } from "../options/protocol.ts";
 
 /**
  * HAProxy server options with which one failed connection takes the server out of rotation, until a TCP check finds it
@@ -17,7 +18,7 @@ const connectCheck =
  * The oldest active server gets no check, so it always stays up. That way a route with a single instance needs no
  * checks, and requests that wait during a reload still have a server, even though the old process stops its checks. If
  * a server is reached over the mTLS link, it takes this role instead, because the balancer at the other end pauses on
- * its behalf.
+ * its behalf. With h2c, every direct server is checked (`h2cCheck`).
  */
 export function withConnectChecks(
 	servers: readonly { readonly server: Server; readonly createIndex: number }[],
@@ -29,6 +30,11 @@ export function withConnectChecks(
 	const usesLink = byAge.some((server) => isLinked(server) && takesRequests(server));
 
 	return servers.map(({ server }) => {
+		if (serverLine === serverLines.h2c && !isLinked(server)) {
+			const options = `${server.options ?? serverLine} ${h2cCheck}`;
+			return { ...server, name: server.name.replace(/\.\w+$/, ".checked$&"), options, startsDown: true };
+		}
+
 		const needsCheck = !isLinked(server) && (usesLink || younger.has(server));
 		if (!needsCheck) return server;
 

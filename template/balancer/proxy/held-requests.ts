@@ -1,10 +1,12 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
-import { countersCommand, parseCounters, takesRequests } from "../../haproxy/index.ts";
+import { type Counters, countersCommand, parseCounters, takesRequests } from "../../haproxy/index.ts";
 import { holdSecondsDefault, holdSecondsMax } from "../options/hold.ts";
 import { backendNumber } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 100;
+
+const isServing = ({ server, inRotation }: Counters) => server !== undefined && server !== "hold" && inRotation;
 
 /**
  * Delays a reload while HAProxy holds requests for a route that has no instance at the moment. After a reload, such a
@@ -22,13 +24,16 @@ export async function waitForHeldRequests(
 
 	while (!signal.aborted) {
 		const waitedMs = clock.monotonicMs() - startMs;
-		const holding = new Set(snapshots().flatMap((snapshot) => (snapshot ? findHolding(snapshot, waitedMs) : [])));
-		if (holding.size === 0) break;
+		const holding = snapshots().flatMap((snapshot) => (snapshot ? findHolding(snapshot, waitedMs) : []));
+		if (holding.length === 0) break;
 
 		const counters = parseCounters(await sendCommand(countersCommand));
 		// A row without a server has the totals of a backend.
 		const busyBackends = counters.filter(({ server, open }) => server === undefined && open > 0);
-		if (!busyBackends.some(({ backend }) => holding.has(backendNumber(backend) ?? -1))) break;
+		const serving = new Set(counters.filter(isServing).map(({ backend }) => backend));
+		const isHolding = ({ backend }: Counters) =>
+			holding.some((each) => each.number === backendNumber(backend) && !(each.hasServers && serving.has(backend)));
+		if (!busyBackends.some(isHolding)) break;
 
 		hasWaited = true;
 		await pause(pollMs, clock, signal);
@@ -41,15 +46,19 @@ export async function waitForHeldRequests(
  * Returns the backends that may still be holding a request from before the wait. Identifies them by number, because the
  * running process may know a backend by the name from its previous rules.
  */
-function findHolding({ backends, held }: Snapshot, waitedMs: number): readonly number[] {
+function findHolding({ backends, held }: Snapshot, waitedMs: number) {
 	return [...backends].flatMap(([number, { route, backend }]) => {
-		if (route === undefined || route.redirectTo !== undefined || backend.servers.some(takesRequests)) return [];
+		if (route === undefined || route.redirectTo !== undefined) return [];
+
+		// Servers that start down may still be down, and a replaced process runs no checks.
+		const active = backend.servers.filter(takesRequests);
+		if (!active.every(({ startsDown }) => startsDown)) return [];
 
 		// The mTLS link to a new machine needs this very reload, so waiting for it would only make more requests fail.
 		if (route.claims.some(({ instance }) => instance.Link?.way === "down")) return [];
 
 		const routeSeconds = route.isAvailable ? (route.options.hold ?? holdSecondsDefault) : 0;
 		const holdSeconds = held.has(number) ? holdSecondsMax : routeSeconds;
-		return waitedMs < 1_000 * holdSeconds ? number : [];
+		return waitedMs < 1_000 * holdSeconds ? { number, hasServers: active.length > 0 } : [];
 	});
 }
