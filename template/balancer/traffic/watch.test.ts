@@ -5,6 +5,7 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import { countersCommand, frontendCountersCommand } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import { routeWith } from "./testing/simulated-site.ts";
 import { TrafficWatch } from "./watch.ts";
 
 /**
@@ -114,6 +115,40 @@ it("an idle balancer reads the backends only while clients connect or stay conne
 
 	http.open = 1;
 	expect(await readingsIn(30_000)).toBe(10);
+	ended.abort();
+	await running;
+});
+
+it.each([
+	{ held: [], isReported: true },
+	{ held: [1], isReported: false },
+])("clients that leave a hold are failures, unless a deployment holds them: %j", async ({ held, isReported }) => {
+	const [clock, ended] = [new FakeClock(), new AbortController()];
+	const route = routeWith(1, { probe: false });
+	const snapshot = {
+		backends: new Map([[1, { route, backend: { servers: [] } }]]),
+		table: { routes: new Map([[route.key, route]]) },
+		held: new Set(held),
+	} as unknown as Snapshot;
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		loadedBackend: () => "route_1",
+		ask: async () => "# pxname,svname,scur,stot\nroute_1,BACKEND,1,1\n",
+	} as unknown as RouteDriver;
+	const watch = new TrafficWatch({
+		...{ snapshot: () => snapshot, driver, clock, activity: new Activity(clock), log: silentLogger },
+		sendProbe: async () => ({ status: 200, isGrpc: false }),
+		onEjections() {},
+	});
+	const running = watch.run(ended.signal);
+
+	for (let second = 0; second < 30; second++) {
+		const line = { backend: "route_1", server: "hold", path: "/", durationMs: 5_000, backendOpen: 1 };
+		watch.requestLogged({ ...line, client: `client ${second % 3}` }, "hold-expired");
+		await clock.advanceAsync(1_000);
+	}
+	expect([watch.failure(route.key), watch.failingClients(route.key)].map(Boolean)).toEqual([isReported, isReported]);
+
 	ended.abort();
 	await running;
 });

@@ -138,6 +138,9 @@ export class TrafficWatch {
 		const watch = isIrrelevant ? undefined : this.#watchForBackend(line.backend);
 		if (watch === undefined) return;
 
+		// The user has asked for a deployment's hold, so it says nothing about the version that follows.
+		if (symptom === "hold-expired" && this.#dependencies.snapshot()?.held.has(watch.served.route.number)) return;
+
 		const nowMs = this.#dependencies.clock.monotonicMs();
 		if (symptom !== undefined) watch.requestFailed(line, symptom, nowMs);
 		else watch.sampleOpenRequests(line.backendOpen, nowMs);
