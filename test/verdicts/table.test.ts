@@ -177,19 +177,6 @@ it("a version that refuses its users fails, even if no page was loaded while it 
 	expect(await deploy(site, () => Object.assign(site, { application: () => ({ status: 403 }) }))).toMatch(/4xx/);
 });
 
-it("an export excuses a hang only for a few minutes", async () => {
-	const site = new SimulatedSite((path) => ({ status: 200, ms: path === "/export" ? 16_000 : 10 }), 1);
-	site.visit("ada", "/export");
-	site.every(1_000, (round) => {
-		for (const path of ["/", "/api"]) site.visit(`user ${round % 5}`, path, 8_000);
-	});
-	await site.run(180);
-
-	site.application = (path) => (path === "/api" ? hang : { status: 200 });
-	await site.run(40);
-	expect(site.verdict).toBe("warning");
-});
-
 describe("with random visitors", () => {
 	/** Starts five users, who together send a request every two seconds on average. */
 	function startQuietSite(application: Application, visit: (site: SimulatedSite, user: string, draw: number) => void) {
@@ -222,11 +209,12 @@ describe("with random visitors", () => {
 		expect(site.verdicts[0]?.verdict).toBe("warning");
 	});
 
-	it("users may leave pages that have a long poll", async () => {
+	it.each([25_000, 48_000])("users may leave pages that have a long poll of %d ms", async (pollMs) => {
 		const site = startQuietSite(
-			(path) => ({ status: 200, ms: path === "/poll" ? 25_000 : 10 }),
+			(path) => ({ status: 200, ms: path === "/poll" ? pollMs : 10 }),
 			(site, user, draw) => site.visit(user, draw < 0.5 ? "/poll" : "/", 100_000 * draw),
 		);
+		site.visit("ada", "/poll");
 		await site.run(1_200);
 		expect(site.verdicts).toEqual([]);
 	});

@@ -4,9 +4,9 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 const waitMsMin = 2_500;
 /** Long polls usually wait for 25 seconds or more. */
 const longPollMsMin = 20_000;
-/** If requests for this many paths are abandoned within `memoryMs`, they are not all long polls. */
+/** If requests for this many paths are abandoned within `pathMemoryMs`, they are not all long polls. */
 const pathsMin = 3;
-const memoryMs = 120_000;
+const pathMemoryMs = 120_000;
 
 export interface AbandonedRequest {
 	readonly path: string;
@@ -16,6 +16,10 @@ export interface AbandonedRequest {
 	readonly slowestMs: number;
 }
 
+export function mayBeLongPoll({ isFrontPage, durationMs, slowestMs }: AbandonedRequest): boolean {
+	return !isFrontPage && (durationMs >= longPollMsMin || durationMs <= slowestMs);
+}
+
 /**
  * Distinguishes a visitor who gave up on a route from one who ended a long poll. HAProxy logs both alike. But an
  * application has only a path or two for long polls, and its front page is not among them.
@@ -23,20 +27,6 @@ export interface AbandonedRequest {
 export class AbandonedRequests {
 	/** When a request was last abandoned, for each of the latest paths. */
 	readonly #paths = new BoundedMap<string, number>({ entriesMax: pathsMin });
-	/** The recent periods whose responses took long enough together that one of them may have been slow. */
-	#slowPeriods: readonly { readonly responseMs: number; readonly atMs: number }[] = [];
-
-	/** Records the sum of the response times between two readings. */
-	addPeriod(responseMs: number, nowMs: number): void {
-		this.#slowPeriods = this.#slowPeriods.filter(({ atMs }) => atMs >= nowMs - memoryMs);
-		if (responseMs >= waitMsMin) this.#slowPeriods = [...this.#slowPeriods, { responseMs, atMs: nowMs }];
-	}
-
-	/** Long polls keep coming, whereas HAProxy remembers a single slow export for the instance's whole life. */
-	mayBeLongPoll({ isFrontPage, durationMs, slowestMs }: AbandonedRequest): boolean {
-		const wasAsSlow = durationMs <= slowestMs && this.#slowPeriods.some(({ responseMs }) => durationMs <= responseMs);
-		return !isFrontPage && (durationMs >= longPollMsMin || wasAsSlow);
-	}
 
 	/** Records a request whose client left before the response, and returns whether the visitor gave up. */
 	add(request: AbandonedRequest, nowMs: number): boolean {
@@ -45,7 +35,7 @@ export class AbandonedRequests {
 
 		this.#paths.set(path, nowMs);
 
-		return !this.mayBeLongPoll(request) || this.hasSeveralPaths(nowMs - memoryMs);
+		return !mayBeLongPoll(request) || this.hasSeveralPaths(nowMs - pathMemoryMs);
 	}
 
 	/** Returns whether requests for several paths have been abandoned since `sinceMs`. */

@@ -13,7 +13,7 @@ import {
 import { withoutQuery } from "../options/probe.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { Ejected } from "../proxy/ejected-servers.ts";
-import { AbandonedRequests } from "./abandoned-requests.ts";
+import { AbandonedRequests, mayBeLongPoll } from "./abandoned-requests.ts";
 import { FailedClients } from "./failed-clients.ts";
 import { type ProbeFindings, probeFindings } from "./probes/findings.ts";
 import type { Prober } from "./probes/prober.ts";
@@ -158,7 +158,7 @@ export class RouteHealth {
 		if (symptom !== "abandoned") this.#logFailure(request, instance, nowMs);
 		else if (this.#isPastLimit(request, isFrontPage)) {
 			const slowestMs = instance?.tally.total.counts.SlowestMs ?? 0;
-			if (this.#abandoned.mayBeLongPoll({ ...request, isFrontPage, slowestMs })) this.#logged.possibleLongPolls++;
+			if (mayBeLongPoll({ ...request, isFrontPage, slowestMs })) this.#logged.possibleLongPolls++;
 			this.#logged.gaveUp++;
 			this.#logFailure(request, instance, nowMs);
 		}
@@ -214,7 +214,6 @@ export class RouteHealth {
 	endPeriod(period: Period, nowMs: number): void {
 		const visits = this.#countVisits(period, nowMs);
 		this.#logged = emptyLogSummary();
-		this.#abandoned.addPeriod(period.total.ResponseMs, nowMs);
 		this.#failure.addPeriod(visits, nowMs);
 
 		for (const [suffix, instance] of this.#meter.instances) this.#probeIfSuspicious(suffix, instance, period, visits);
