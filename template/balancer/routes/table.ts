@@ -338,6 +338,11 @@ function previousOptions(previous: Route | undefined, options: RouteOptions): re
 	return history.filter((each) => !isDeepStrictEqual(each, options)).slice(0, previousOptionsMax);
 }
 
+/** Returns whether a route has been vacant for so long that it leaves the table by itself. */
+export function hasExpired({ vacantSinceMs = Infinity }: Pick<Route, "vacantSinceMs">, nowMs: number): boolean {
+	return nowMs >= vacantSinceMs + keepVacantMs;
+}
+
 /** Returns the routes to keep for a place whose owner has no instances. */
 function vacantRoutes(
 	{ claims, previous }: Place,
@@ -358,7 +363,7 @@ function vacantRoutes(
 		// backdated, so that the route expires after `keepRemovedMs`.
 		const wasRemoved = route.claims[0]?.instance.Node === externalNode;
 		const vacantSinceMs = route.vacantSinceMs ?? (wasRemoved ? nowMs - keepVacantMs + keepRemovedMs : nowMs);
-		if (nowMs >= vacantSinceMs + keepVacantMs) return [];
+		if (hasExpired({ vacantSinceMs }, nowMs)) return [];
 
 		const isAvailable = nowMs < holdsUntilMs({ ...route, vacantSinceMs }, nowMs);
 		const isUnchanged =

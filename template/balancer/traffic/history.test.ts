@@ -31,14 +31,6 @@ it("shows steady traffic as steady, for one hour", () => {
 	expect(history.read("shop", "history")).toBeUndefined();
 });
 
-it("frees the history of a removed route", () => {
-	const history = new History();
-	record(history, 0, 30_000);
-	history.forget("shop");
-
-	expect(history.read("shop", "history")).toBeUndefined();
-});
-
 it("keeps the newest instances of a route that is often deployed", () => {
 	const history = new History();
 	for (let at = 0; at < 30; at++) record(history, at * 3_000, (at + 1) * 3_000, `web-${at}`);

@@ -119,36 +119,59 @@ it("an idle balancer reads the backends only while clients connect or stay conne
 	await running;
 });
 
+/** Watches one route without probes, whose backend gets a request before each reading. */
+function watchRoute(held: readonly number[], vacantSinceMs?: number) {
+	const [clock, ended] = [new FakeClock(), new AbortController()];
+	const route = { ...routeWith(1, { probe: false }), vacantSinceMs };
+	const routes = new Map([[route.key, route]]);
+	const backends = new Map([[1, { route, backend: { servers: [] } }]]);
+
+	let requests = 0;
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		loadedBackend: () => "route_1",
+		ask: async () => `# pxname,svname,scur,stot\nroute_1,BACKEND,1,${++requests}\n`,
+	} as unknown as RouteDriver;
+	const watch = new TrafficWatch({
+		snapshot: () => ({ backends, table: { routes }, held: new Set(held) }) as unknown as Snapshot,
+		driver,
+		sendProbe: async () => ({ status: 200, isGrpc: false }),
+		clock,
+		activity: new Activity(clock),
+		log: silentLogger,
+		onEjections() {},
+	});
+
+	const running = watch.run(ended.signal);
+	onTestFinished(() => {
+		ended.abort();
+		return running;
+	});
+	return { watch, clock, routes, backends, key: route.key };
+}
+
 it.each([
 	{ held: [], isReported: true },
 	{ held: [1], isReported: false },
 ])("clients that leave a hold are failures, unless a deployment holds them: %j", async ({ held, isReported }) => {
-	const [clock, ended] = [new FakeClock(), new AbortController()];
-	const route = routeWith(1, { probe: false });
-	const snapshot = {
-		backends: new Map([[1, { route, backend: { servers: [] } }]]),
-		table: { routes: new Map([[route.key, route]]) },
-		held: new Set(held),
-	} as unknown as Snapshot;
-	const driver = {
-		status: () => ({ process: { pid: 1 } }),
-		loadedBackend: () => "route_1",
-		ask: async () => "# pxname,svname,scur,stot\nroute_1,BACKEND,1,1\n",
-	} as unknown as RouteDriver;
-	const watch = new TrafficWatch({
-		...{ snapshot: () => snapshot, driver, clock, activity: new Activity(clock), log: silentLogger },
-		sendProbe: async () => ({ status: 200, isGrpc: false }),
-		onEjections() {},
-	});
-	const running = watch.run(ended.signal);
+	const { watch, clock, key } = watchRoute(held);
 
 	for (let second = 0; second < 30; second++) {
 		const line = { backend: "route_1", server: "hold", path: "/", durationMs: 5_000, backendOpen: 1 };
 		watch.requestLogged({ ...line, client: `client ${second % 3}` }, "hold-expired");
 		await clock.advanceAsync(1_000);
 	}
-	expect([watch.failure(route.key), watch.failingClients(route.key)].map(Boolean)).toEqual([isReported, isReported]);
+	expect([watch.failure(key), watch.failingClients(key)].map(Boolean)).toEqual([isReported, isReported]);
+});
 
-	ended.abort();
-	await running;
+it.each([
+	{ vacantMs: 30_000, hasHistory: false },
+	{ vacantMs: 600_000, hasHistory: true },
+])("a route loses its history if the user removes it, but not if it expires: %j", async ({ vacantMs, hasHistory }) => {
+	const { watch, clock, routes, backends, key } = watchRoute([], 0);
+	await clock.advanceAsync(vacantMs);
+
+	for (const each of [routes, backends]) each.clear();
+	await clock.advanceAsync(10_000);
+	expect(watch.history.read(key, "history") !== undefined).toBe(hasHistory);
 });

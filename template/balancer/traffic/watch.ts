@@ -17,6 +17,7 @@ import { backendNumber } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type Ejected, serverNameSuffix } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import { hasExpired } from "../routes/table.ts";
 import type { Route } from "../routes/types.ts";
 import { History } from "./history.ts";
 import { Prober } from "./probes/prober.ts";
@@ -285,7 +286,8 @@ export class TrafficWatch {
 			if (snapshot()?.table.routes.has(key) !== false) continue;
 
 			this.#forget(key);
-			this.history.forget(key);
+			// A route that has expired may come back, and its charts then show the outage.
+			if (!hasExpired(watch.served.route, nowMs)) this.history.forget(key);
 		}
 
 		if (isDeepStrictEqual(before, this.#reports())) return;
