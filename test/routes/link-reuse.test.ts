@@ -90,6 +90,7 @@ test.each([
 	{ name: "starting", first: m2, refusals: 3 },
 	{ name: "moving", first: m1, refusals: 3 },
 ])("a POST that is held for the $name instance needs at most one handshake", async ({ name, first, refusals }) => {
+	// Four times as many would meet the known issue "many held requests".
 	const [held, orders] = [250, [] as string[]];
 	const labels = { route: `http://${name}.test` };
 	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
@@ -114,39 +115,12 @@ test.each([
 	if (refusals === 0) await next.listen();
 	if (first === m1) await first.remove(`${name}-1`);
 	await m2.run(`${name}/${name}-2`, next, labels);
-	await expect.poll(countUndelivered).toBeGreaterThanOrEqual(undeliveredBefore + refusals * closingMax);
+	await expect.poll(countUndelivered).toBeGreaterThanOrEqual(undeliveredBefore + refusals * held);
 	if (refusals > 0) await next.listen();
 
 	expect((await outcomes).filter(({ failure }) => failure !== undefined)).toEqual([]);
 	expect(orders.toSorted()).toEqual(sent.toSorted());
 	expect((await countHandshakes()) - handshakesBefore).toBeLessThan(held + (refusals + 2) * closingMax + slack);
-});
-
-test("held requests cross the link a few at a time, and new ones wait with them", async () => {
-	const [labels, orders] = [{ route: "http://paced.test", route_hold: "60s" }, [] as string[]];
-	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
-	await previous.listen();
-	await m2.run("paced/paced-1", previous, labels);
-	await m1.balancer.until(labels.route, 200);
-	await m2.remove("paced-1");
-	const readServer = async (name: string) => (await readCounters(m1)).find(({ server }) => server?.includes(name));
-	await expect.poll(async () => (await readServer("paced-1"))?.inRotation === true).toBe(false);
-
-	const browser = new Browser(m1.balancer.site(labels.route), "fresh");
-	const send = (name: string) => Array.from({ length: 300 }, (_, at) => browser.visit(60_000, `${name}-${at}`));
-	const held = send("held");
-	await expect.poll(() => countOpen(m1)).toBe(300);
-
-	// The instance does not listen yet, so each request that is released stays open.
-	await m2.run("paced/paced-2", next, labels);
-	await expect.poll(async () => (await readServer("paced-2"))?.open).toBeGreaterThan(0);
-	const late = send("late");
-	await expect.poll(() => countOpen(m1)).toBe(600);
-	expect((await readServer("paced-2"))?.open).toBeLessThan(300);
-
-	await next.listen();
-	expect((await Promise.all([...held, ...late])).filter(({ failure }) => failure !== undefined)).toEqual([]);
-	expect([orders.length, new Set(orders).size]).toEqual([600, 600]);
 });
 
 test("a POST that a reused connection has handed back waits while its route has no instance", async () => {

@@ -6,10 +6,6 @@ local deployment_ms_max = 10 * 60 * 1000
 local deployment_held_max = 5000
 -- HAProxy's "set-retries" accepts no more.
 local retries_max = 100
--- Each open request needs its own connection of the link, and a burst of TLS handshakes can stall both machines. So
--- after a wait, their number starts low and may rise only this fast.
-local link_open_at_first = 8
-local link_open_per_second = 20
 
 -- Before HAProxy 3.1, true is returned as 1.
 local function is_true(value)
@@ -87,50 +83,23 @@ end
 
 -- The more requests wait, the less often each one looks. That also spreads their release, so that they can share
 -- connections, and do not overrun a cold application.
-local function pause(txn, remaining_ms, period_ms_max)
-	local period_ms = math.min(50 + 3 * txn.f:be_conn(), period_ms_max)
+local function pause(txn, remaining_ms, is_deploying)
+	local period_ms = math.min(50 + 3 * txn.f:be_conn(), is_deploying and 2000 or 800)
 	act.wake_time(math.min(math.random(period_ms * 3 // 4, period_ms * 5 // 4), remaining_ms))
 	return act.YIELD
 end
 
-local function count_open_across_link(txn, backend)
-	local open = 0
-	for name, server in pairs(core.backends[backend].servers) do
-		local count = name:find(".link-", 1, true) and server:get_cur_sess() or 0
-		-- A stopped instance may still have streams.
-		if count > 0 and not server:is_draining() and is_true(txn.f:srv_is_up(name)) then open = open + count end
-	end
-	return open
-end
-
--- Returns whether a request must wait for others. It then sets the variable that makes new requests call this action.
-local function must_queue(txn, backend, now_ms, is_closed)
-	local closed_name, streams_name = "proc.closed_" .. backend, "proc.streams_" .. backend
-	if is_closed then
-		txn:set_var(closed_name, now_ms)
-		txn:set_var(streams_name, 0)
-	end
-
-	-- A stream that has begun would otherwise keep its place for as long as it lasts.
-	local open_ms, streams = now_ms - (txn:get_var(closed_name) or 0), txn:get_var(streams_name) or 0
-	local open_max = link_open_at_first + link_open_per_second * open_ms // 1000 + streams
-	local has_room = txn.f:be_conn() <= open_max or not is_closed and count_open_across_link(txn, backend) < open_max
-	if is_closed or not has_room then txn:set_var("proc.queued_" .. backend, now_ms // 1000) end
-	return not has_room
-end
-
-local function hold(txn, seconds, has_link)
+local function hold(txn, seconds)
 	local now_ms, backend = txn.f:date(0, "ms"), txn.f:be_name()
 	local since_ms = txn:get_var("txn.held_ms")
 	local is_deploying = entries:lookup("deploying://" .. backend .. "/") ~= nil
 	-- Only the server "hold" has this much room, and it counts only while no other server is in rotation.
 	local is_vacant = txn.f:be_conn_free() > 1000000
 	local is_closed = is_vacant or entries:lookup("hold://" .. backend .. "/") ~= nil
-	local is_queued = has_link and must_queue(txn, backend, now_ms, is_closed)
 
 	if not since_ms then
-		if not is_closed and not is_queued then return release(txn, 1000 * seconds, is_deploying) end
-		if is_closed and is_deploying and txn.f:be_conn() > deployment_held_max then return give_up(txn) end
+		if not is_closed then return release(txn, 1000 * seconds, is_deploying) end
+		if is_deploying and txn.f:be_conn() > deployment_held_max then return give_up(txn) end
 		since_ms = now_ms
 		txn:set_var("txn.held_ms", since_ms)
 	end
@@ -144,28 +113,17 @@ local function hold(txn, seconds, has_link)
 	local new_route = find_new_route(txn)
 	local is_rejected = new_route == "unavailable" or new_route == "closed"
 	if new_route and not is_rejected then return send_back(txn) end
-
-	local period_ms_max = has_link and 3000 or is_deploying and 2000 or 800
-	local may_wait = remaining_ms > 0 and can_wait(txn)
-	if not is_closed and not is_rejected then
-		-- A replaced process gets no updates, so its servers must be used while they are current.
-		if is_queued and may_wait and not is_true(txn.f:stopping()) then return pause(txn, remaining_ms, period_ms_max) end
-		return release(txn, remaining_ms, is_deploying)
-	end
+	if not is_closed and not is_rejected then return release(txn, remaining_ms, is_deploying) end
 
 	-- A replaced process gets no updates, so only its successor can serve the request.
 	if is_true(txn.f:stopping()) then return send_back(txn) end
-	if may_wait then return pause(txn, remaining_ms, period_ms_max) end
+	if remaining_ms > 0 and can_wait(txn) then return pause(txn, remaining_ms, is_deploying) end
 
 	if is_rejected then return (is_vacant and give_up or send_back)(txn) end
 	return remaining_ms > 0 and release(txn, remaining_ms, is_deploying) or give_up(txn)
 end
 
 core.register_action("hold", { "tcp-req", "http-req" }, hold, 1)
-
-core.register_action("hold_for_link", { "http-req" }, function(txn, seconds)
-	return hold(txn, seconds, true)
-end, 1)
 
 -- Ejected templates of version 0.7.0 call this action, and only for backends with a `hold://` entry.
 core.register_action("await_deployment", { "tcp-req", "http-req" }, function(txn)
