@@ -19,7 +19,7 @@ import { CertificateSync } from "./certificate-sync.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
 import { waitForHeldRequests } from "./held-requests.ts";
 import { mapEntries, numberedBackends } from "./map-entries.ts";
-import { findNarrowedBackends } from "./narrowed-backends.ts";
+import { AddressChanges } from "./narrowed-backends.ts";
 import { refuseRetryingRequests } from "./retrying-requests.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -79,6 +79,7 @@ export class RouteDriver {
 	#isProcessStateKnown = false;
 	/** The backends that have lost an address, and may still be retrying requests for it. */
 	readonly #narrowed = new Set<string>();
+	readonly #changes = new AddressChanges();
 	#reload: Reload | undefined;
 	#reloadCount = 0;
 	#version = 0;
@@ -261,7 +262,9 @@ export class RouteDriver {
 			const changed = this.#map.changedEntries(entries);
 			const obsolete = this.#obsoleteKeys(entries).filter((key) => this.#map.entries.get(key) !== "held");
 			const keys = [...changed.map(([key]) => key), ...obsolete];
-			for (const name of findNarrowedBackends(keys, this.#map.entries, entries)) this.#narrowed.add(name);
+			const routes = snapshot.table.routes.values();
+			for (const name of this.#changes.findNarrowedBackends(keys, this.#map.entries, entries, routes))
+				this.#narrowed.add(name);
 
 			for (const [key, value] of changed) {
 				// Three kinds of values are left for `#openAddresses`: a route's backend; `known`, which admits a container or

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findNarrowedBackends } from "./narrowed-backends.ts";
+import { AddressChanges } from "./narrowed-backends.ts";
 
 const before = new Map([
 	["http://shop.test/", "route_1"],
@@ -29,5 +29,25 @@ test.each<[string, Record<string, string | undefined>, string[]]>([
 		else after.set(key, value);
 	}
 
-	expect([...findNarrowedBackends(Object.keys(changes), before, after)]).toEqual(expected);
+	expect([...new AddressChanges().findNarrowedBackends(Object.keys(changes), before, after, [])]).toEqual(expected);
+});
+
+const shop = "http://shop.test/";
+
+test.each<[string, Record<string, string>, string[]]>([
+	["the same instance returns", { [shop]: "route_1" }, []],
+	["it returns with other rules", { [shop]: "unavailable" }, ["route_1"]],
+	["it returns with a new path", { [shop]: "route_1", [`${shop}admin/`]: "unavailable" }, ["route_1"]],
+	["the route is removed", {}, ["route_1"]],
+])("a route that has outlasted its hold time keeps its address until %s", (_, entries, expected) => {
+	const changes = new AddressChanges();
+	const [served, rejected] = [new Map([[shop, "route_1"]]), new Map([[shop, "unavailable"]])];
+	const vacant = [{ key: shop, isAvailable: false }];
+	expect([...changes.findNarrowedBackends([shop], served, rejected, vacant)]).toEqual([]);
+	expect([...changes.findNarrowedBackends([], rejected, rejected, vacant)]).toEqual([]);
+
+	const after = new Map(Object.entries(entries));
+	const keys = [...after.keys(), shop].filter((key) => after.get(key) !== rejected.get(key));
+	const routes = [...after.keys()].map((key) => ({ key, isAvailable: true }));
+	expect([...changes.findNarrowedBackends(keys, rejected, after, routes)]).toEqual(expected);
 });

@@ -1,21 +1,52 @@
+import type { Route } from "../routes/types.ts";
 import { backendNumber } from "./backends.ts";
 
-type Entries = ReadonlyMap<string, string>;
+type Entries = Pick<ReadonlyMap<string, string>, "get">;
 
 /** Splits the key of a container's own entry into its IP address and the rest. */
 const callKeyPattern = /^call:\/\/([^/]+)\/(.*)$/;
 
-/**
- * Returns the backends that lose an address when the route map changes from `before` to `after`, such as the backend of
- * `/` when `/admin` gets its own route. `keys` are the keys that are added, changed or deleted.
- */
-export function findNarrowedBackends(keys: Iterable<string>, before: Entries, after: Entries): ReadonlySet<string> {
+/** Follows the changes of the route map. */
+export class AddressChanges {
+	/**
+	 * The last backend of each address that is rejected because its route has had no instance for its hold time. The
+	 * address still belongs to that backend, whose later requests have not used up their own hold time.
+	 */
+	#vacated: ReadonlyMap<string, string> = new Map();
+
+	/**
+	 * Returns the backends that lose an address when the map changes from `before` to `after`, such as the backend of
+	 * `/` when `/admin` gets its own route. `keys` are the keys that are added, changed or deleted.
+	 */
+	findNarrowedBackends(
+		keys: readonly string[],
+		before: Entries,
+		after: Entries,
+		routes: Iterable<Pick<Route, "key" | "isAvailable">>,
+	): ReadonlySet<string> {
+		const wasVacated = this.#vacated;
+		const owners = { get: (key: string) => wasVacated.get(key) ?? before.get(key) };
+
+		const vacated = new Map<string, string>();
+		for (const { key, isAvailable } of routes) {
+			const isRejected = !isAvailable && backendNumber(after.get(key) ?? "") === undefined;
+			const owner = isRejected ? owners.get(key) : undefined;
+			if (owner !== undefined) vacated.set(key, owner);
+		}
+		this.#vacated = vacated;
+
+		const nextOwners = { get: (key: string) => vacated.get(key) ?? after.get(key) };
+		return compareOwners([...keys, ...wasVacated.keys()], owners, nextOwners);
+	}
+}
+
+function compareOwners(keys: readonly string[], before: Entries, after: Entries): ReadonlySet<string> {
 	const narrowed = new Set<string>();
 
 	for (const key of keys) {
 		// A container that has stopped has no requests left.
 		const caller = callKeyPattern.exec(key)?.[1];
-		if (caller !== undefined && !after.has(`caller://${caller}/`)) continue;
+		if (caller !== undefined && after.get(`caller://${caller}/`) === undefined) continue;
 
 		const [previous, next] = [lookUp(before, key), lookUp(after, key)];
 		if (previous === undefined || backendNumber(previous) === undefined) continue;
