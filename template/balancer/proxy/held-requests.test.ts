@@ -4,9 +4,9 @@ import { waitForHeldRequests } from "./held-requests.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** Returns how many seconds a reload waits for a route that always has a held request, and never gets an instance. */
-async function waitedSeconds({ way = "local", options = {}, isDeploying = false }): Promise<number> {
+async function waitedSeconds({ way = "local", options = {}, isDeploying = false, backend = {} }): Promise<number> {
 	const route = { isAvailable: true, options, claims: [{ instance: { Link: { way } } }] };
-	const backends = new Map([[1, { route, backend: { name: "route_1_a0", servers: [] } }]]);
+	const backends = new Map([[1, { route, backend: { name: "route_1_a0", servers: [], ...backend } }]]);
 	const snapshot = { backends, held: new Set(isDeploying ? [1] : []) } as unknown as Snapshot;
 
 	const clock = new FakeClock();
@@ -34,4 +34,12 @@ it("a reload waits for a deployment, but not forever", async () => {
 
 it("a reload does not wait for a request that needs the link to a new machine", async () => {
 	expect(await waitedSeconds({ way: "down" })).toBe(0);
+});
+
+it.each([
+	["route_1", 15],
+	["route_1_a0", 0],
+])("a reload waits for a server that starts down only if the running backend can get it: %s", async (name, seconds) => {
+	const servers = [{ state: "ready", weight: 1, startsDown: true }];
+	expect(await waitedSeconds({ backend: { name, servers } })).toBe(seconds);
 });

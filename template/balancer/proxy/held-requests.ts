@@ -32,7 +32,10 @@ export async function waitForHeldRequests(
 		const busyBackends = counters.filter(({ server, open }) => server === undefined && open > 0);
 		const serving = new Set(counters.filter(isServing).map(({ backend }) => backend));
 		const isHolding = ({ backend }: Counters) =>
-			holding.some((each) => each.number === backendNumber(backend) && !(each.hasServers && serving.has(backend)));
+			holding.some(({ number, name, hasServers }) =>
+				// Under other rules, the running backend may never get the servers that are starting.
+				hasServers ? name === backend && !serving.has(backend) : number === backendNumber(backend),
+			);
 		if (!busyBackends.some(isHolding)) break;
 
 		hasWaited = true;
@@ -59,6 +62,6 @@ function findHolding({ backends, held }: Snapshot, waitedMs: number) {
 
 		const routeSeconds = route.isAvailable ? (route.options.hold ?? holdSecondsDefault) : 0;
 		const holdSeconds = held.has(number) ? holdSecondsMax : routeSeconds;
-		return waitedMs < 1_000 * holdSeconds ? { number, hasServers: active.length > 0 } : [];
+		return waitedMs < 1_000 * holdSeconds ? { number, name: backend.name, hasServers: active.length > 0 } : [];
 	});
 }
