@@ -64,6 +64,11 @@ export function buildBackend(route: Route, context: OptionContext, ejected?: Eje
 	};
 }
 
+/** Returns the part of a backend's name that stands for its access rules, or an empty string if it has none. */
+export function accessChecksum(name: string): string {
+	return /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
+}
+
 /**
  * Returns the backend that serves a route until HAProxy has loaded the route's new rules. `name` is the backend's name
  * in the running process, which still applies the previous rules. The backend contains only the instances that require
@@ -71,7 +76,7 @@ export function buildBackend(route: Route, context: OptionContext, ejected?: Eje
  */
 export function previousBackend(name: string, route: Route, context: OptionContext): RouteBackend {
 	// Find the options that the running process applies, by the access checksum in the backend's name.
-	const loadedChecksum = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
+	const loadedChecksum = accessChecksum(name);
 	const matchesLoadedRules = (options: RouteOptions) =>
 		rulesChecksum("access", route, options, context) === loadedChecksum;
 	const loadedOptions = [...route.previousOptions, route.options].find(matchesLoadedRules);

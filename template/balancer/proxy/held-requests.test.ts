@@ -38,6 +38,7 @@ it("a reload does not wait for a request that needs the link to a new machine", 
 
 it.each([
 	["route_1", 15],
+	["route_1_o0", 15],
 	["route_1_a0", 0],
 ])("a reload waits for a server that starts down only if the running backend can get it: %s", async (name, seconds) => {
 	const servers = [{ state: "ready", weight: 1, startsDown: true }];

@@ -1,7 +1,7 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { type Counters, countersCommand, parseCounters, takesRequests } from "../../haproxy/index.ts";
 import { holdSecondsDefault, holdSecondsMax } from "../options/hold.ts";
-import { backendNumber } from "./backends.ts";
+import { accessChecksum, backendNumber } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 100;
@@ -32,10 +32,11 @@ export async function waitForHeldRequests(
 		const busyBackends = counters.filter(({ server, open }) => server === undefined && open > 0);
 		const serving = new Set(counters.filter(isServing).map(({ backend }) => backend));
 		const isHolding = ({ backend }: Counters) =>
-			holding.some(({ number, name, hasServers }) =>
-				// Under other rules, the running backend may never get the servers that are starting.
-				hasServers ? name === backend && !serving.has(backend) : number === backendNumber(backend),
-			);
+			holding.some(({ number, name, hasServers }) => {
+				// Under other access rules, the running backend may never get the servers that are starting.
+				const awaitsStart = accessChecksum(name) === accessChecksum(backend) && !serving.has(backend);
+				return number === backendNumber(backend) && (!hasServers || awaitsStart);
+			});
 		if (!busyBackends.some(isHolding)) break;
 
 		hasWaited = true;
