@@ -4,9 +4,9 @@ import { DiscoError } from "../../lib/errors.ts";
 
 /**
  * How the program in an image behaves. With `page` and `page-hangs`, only one page fails, and no probe requests it.
- * With `converts`, it writes to its log for 100 seconds before it listens, and with `migrates` it listens meanwhile. With
- * `unhealthy`, it listens, but fails its health check. With `crashes-later`, it exits after it has listened. With
- * `killed`, the kernel ends it before that. A program that listens logs each health check.
+ * With `converts`, it writes to its log for 100 seconds before it listens, and with `migrates` it listens meanwhile.
+ * With `unhealthy`, it listens, but fails its health check. With `crashes-later`, it exits after it has listened. With
+ * `killed`, the kernel ends it before that. A program that listens logs Docker's health checks.
  */
 export type Behaviour =
 	| "good"
@@ -223,13 +223,11 @@ export class DockerModel {
 		const { id, name, description, image, status, exitCode, address } = container;
 		const { HostConfig, NetworkingConfig: _, ...Config } = description;
 		const health = this.health(container);
-		const Log = container.checksMs
-			.slice(-5)
-			.map((endMs) => ({
-				Start: new Date(endMs - checkMs).toISOString(),
-				End: new Date(endMs).toISOString(),
-				Output: "",
-			}));
+		const Log = container.checksMs.slice(-5).map((endMs) => ({
+			Start: new Date(endMs - checkMs).toISOString(),
+			End: new Date(endMs).toISOString(),
+			Output: "",
+		}));
 
 		return {
 			...{ Id: id, Name: name, Image: image.Id, RestartCount: container.restarts, Config, HostConfig },
