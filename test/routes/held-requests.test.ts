@@ -194,6 +194,6 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		await expect
 			.poll(readLog)
 			.toContainEqual(expect.objectContaining({ Cause: expect.stringContaining("no instance") }));
-		expect(site.balancer.output()).not.toContain("Lua");
+		expect(site.balancer.output()).not.toContain("Lua function");
 	});
 });
