@@ -24,7 +24,7 @@ export function parseUndeliveredRequests(reply: string): readonly UndeliveredReq
 
 		// This is the state of the connection to the server. Before the end of the rules, it is INI.
 		const state = field(/^ {2}scb=.* state=(\w+)/m);
-		const isConnecting = /^(?:REQ|QUE|TAR|ASS|CON|CER)$/.test(state);
+		const isConnecting = /^(?:REQ|QUE|TAR|ASS|CON|CER|RDY)$/.test(state);
 		// The status cannot tell this, because it stays 425 after a request was handed back.
 		const isUnanswered = field(/^ {2}txn=.* rsp\.st=(\w+)/m) === "MSG_RPBEFORE";
 		const isAcrossLink = state === "EST" && isUnanswered && field(/^ {2}server=(\S+)/m).includes(".link-");
@@ -53,6 +53,11 @@ export async function refuseRetryingRequests(
 	const retriesAtFirst = new Map(undecided.map(({ serial, retries }) => [serial, retries]));
 	const startMs = clock.monotonicMs();
 
+	const listAgain = async () => {
+		await pause(pollMs, clock, signal);
+		return (await list()).filter(({ serial }) => retriesAtFirst.has(serial));
+	};
+
 	let refusedCount = 0;
 	while (undecided.length > 0 && !signal.aborted) {
 		const waitedMs = clock.monotonicMs() - startMs;
@@ -70,8 +75,9 @@ export async function refuseRetryingRequests(
 			retriesAtFirst.has(serial) && !(isAcrossLink && waitedMs > handBackMs);
 		if (!undecided.some(isOpen)) break;
 
-		await pause(pollMs, clock, signal);
-		undecided = (await list()).filter(({ serial }) => retriesAtFirst.has(serial));
+		// One listing can miss a request that is between two attempts.
+		undecided = await listAgain();
+		if (undecided.length === 0) undecided = await listAgain();
 	}
 
 	return refusedCount;
