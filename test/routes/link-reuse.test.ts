@@ -34,6 +34,10 @@ async function readCounter({ dir }: LinkedMachine, proxy: string, name: string):
 const countHandshakes = () => readCounter(m2, "link", "conn_tot");
 const countUndelivered = () => readCounter(m2, "link_undelivered", "req_tot");
 
+const findServer = async (name: string) => (await readCounters(m1)).find(({ server }) => server?.includes(name));
+/** Returns the number of requests that m1 has sent to an instance, and that are still open. */
+const countReleased = async (name: string) => (await findServer(name))?.open ?? 0;
+
 /** Returns the retries of all backends of a machine. */
 async function countRetries({ dir }: LinkedMachine = m1): Promise<number> {
 	const lines = await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, "show stat -1 2 -1 typed", 10_000);
@@ -90,7 +94,6 @@ test.each([
 	{ name: "starting", first: m2, refusals: 3 },
 	{ name: "moving", first: m1, refusals: 3 },
 ])("a POST that is held for the $name instance needs at most one handshake", async ({ name, first, refusals }) => {
-	// Four times as many would meet the known issue "many held requests".
 	const [held, orders] = [250, [] as string[]];
 	const labels = { route: `http://${name}.test` };
 	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
@@ -115,12 +118,97 @@ test.each([
 	if (refusals === 0) await next.listen();
 	if (first === m1) await first.remove(`${name}-1`);
 	await m2.run(`${name}/${name}-2`, next, labels);
-	await expect.poll(countUndelivered).toBeGreaterThanOrEqual(undeliveredBefore + refusals * held);
+	const countRounds = async () =>
+		((await countUndelivered()) - undeliveredBefore) / ((await countReleased(`${name}-2`)) || held);
+	await expect.poll(countRounds).toBeGreaterThanOrEqual(refusals);
 	if (refusals > 0) await next.listen();
 
 	expect((await outcomes).filter(({ failure }) => failure !== undefined)).toEqual([]);
 	expect(orders.toSorted()).toEqual(sent.toSorted());
 	expect((await countHandshakes()) - handshakesBefore).toBeLessThan(held + (refusals + 2) * closingMax + slack);
+});
+
+/** Serves a route from m2, and removes its instance. Its hold time is longer than any wait of a test. */
+async function vacateRoute(name: string) {
+	const [labels, orders] = [{ route: `http://${name}.test`, route_hold: "5m" }, [] as string[]];
+	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
+	await previous.listen();
+	await m2.run(`${name}/${name}-1`, previous, labels);
+	for (const { balancer } of [m1, m2]) await balancer.until(labels.route, 200);
+	await m2.remove(`${name}-1`);
+	await expect.poll(async () => (await findServer(`${name}-1`))?.inRotation === true).toBe(false);
+
+	const browser = new Browser(m1.balancer.site(labels.route), "fresh");
+	const visits: ReturnType<Browser["visit"]>[] = [];
+	return {
+		next,
+		labels,
+		replace: () => m2.run(`${name}/${name}-2`, next, labels),
+		async send(count: number) {
+			for (let at = 0; at < count; at++) visits.push(browser.visit(120_000, `${visits.length}`));
+			await expect.poll(() => countOpen(m1)).toBeGreaterThanOrEqual(visits.length);
+		},
+		async expectEachDeliveredOnce() {
+			expect((await Promise.all(visits)).filter(({ failure }) => failure !== undefined)).toEqual([]);
+			expect([orders.length, new Set(orders).size]).toEqual([visits.length, visits.length]);
+		},
+	};
+}
+
+test("few held requests begin a handshake while the other machine completes none", async () => {
+	const route = await vacateRoute("busy");
+	await route.send(600);
+	await route.next.listen();
+
+	const info = await nodeHaproxyClient.ask({ path: join(m2.dir, "run/haproxy.sock") }, "show info", 10_000);
+	const [pid, retriesBefore] = [Number(/^Pid: (\d+)/m.exec(info)?.[1]), await countRetries()];
+	process.kill(pid, "SIGSTOP");
+	try {
+		await route.replace();
+		await expect.poll(countRetries).toBeGreaterThan(retriesBefore);
+		expect(await countReleased("busy-2")).toBeLessThan(300);
+	} finally {
+		process.kill(pid, "SIGCONT");
+	}
+
+	await route.expectEachDeliveredOnce();
+});
+
+test("new requests stay on their machine while the other one hands the held ones back", async () => {
+	const route = await vacateRoute("slow");
+	await route.send(10);
+	const moreRefusals = async () => {
+		const before = await countUndelivered();
+		await expect.poll(countUndelivered).toBeGreaterThan(before + 20);
+	};
+
+	await route.replace();
+	await moreRefusals();
+	await route.send(300);
+	await moreRefusals();
+	expect(await countReleased("slow-2")).toBeLessThan(150);
+
+	await route.next.listen();
+	await route.expectEachDeliveredOnce();
+});
+
+test("delivered requests that stay open hold back no others", async () => {
+	const route = await vacateRoute("polls");
+	await route.send(800);
+
+	const [respond] = route.next.server.listeners("request");
+	const polls: unknown[][] = [];
+	route.next.server.removeAllListeners("request").on("request", (request, response) => {
+		if (request.method === "POST") polls.push([request, response]);
+		else respond?.(request, response);
+	});
+	await route.next.listen();
+	await route.replace();
+
+	await expect.poll(() => polls.length).toBe(800);
+	expect((await m1.balancer.ask(route.labels.route)).status).toBe(200);
+	for (const poll of polls) respond?.(...poll);
+	await route.expectEachDeliveredOnce();
 });
 
 test("a POST that a reused connection has handed back waits while its route has no instance", async () => {

@@ -83,8 +83,8 @@ end
 
 -- The more requests wait, the less often each one looks. That also spreads their release, so that they can share
 -- connections, and do not overrun a cold application.
-local function pause(txn, remaining_ms, is_deploying)
-	local period_ms = math.min(50 + 3 * txn.f:be_conn(), is_deploying and 2000 or 800)
+local function pause(txn, remaining_ms, period_ms_max)
+	local period_ms = math.min(50 + 3 * txn.f:be_conn(), period_ms_max)
 	act.wake_time(math.min(math.random(period_ms * 3 // 4, period_ms * 5 // 4), remaining_ms))
 	return act.YIELD
 end
@@ -96,9 +96,12 @@ local function hold(txn, seconds)
 	-- Only the server "hold" has this much room, and it counts only while no other server is in rotation.
 	local is_vacant = txn.f:be_conn_free() > 1000000
 	local is_closed = is_vacant or entries:lookup("hold://" .. backend .. "/") ~= nil
+	-- Only a cluster loads release-gate.lua.
+	local gate = not txn:get_var("sess.route") and release_gate
 
 	if not since_ms then
-		if not is_closed then return release(txn, 1000 * seconds, is_deploying) end
+		local must_wait = is_closed or gate and gate.is_refusing(txn, backend, now_ms)
+		if not must_wait then return release(txn, 1000 * seconds, is_deploying) end
 		if is_deploying and txn.f:be_conn() > deployment_held_max then return give_up(txn) end
 		since_ms = now_ms
 		txn:set_var("txn.held_ms", since_ms)
@@ -113,12 +116,21 @@ local function hold(txn, seconds)
 	local new_route = find_new_route(txn)
 	local is_rejected = new_route == "unavailable" or new_route == "closed"
 	if new_route and not is_rejected then return send_back(txn) end
-	if not is_closed and not is_rejected then return release(txn, remaining_ms, is_deploying) end
 
-	-- A replaced process gets no updates, so only its successor can serve the request.
-	if is_true(txn.f:stopping()) then return send_back(txn) end
-	if remaining_ms > 0 and can_wait(txn) then return pause(txn, remaining_ms, is_deploying) end
+	-- A replaced process gets no updates, so it must use the servers that it has, or leave the request to its successor.
+	local is_replaced = is_true(txn.f:stopping())
+	local has_server = not is_closed and not is_rejected
+	local must_wait = not has_server or gate and not gate.is_open(txn, backend, now_ms)
+	if must_wait and not is_replaced and remaining_ms > 0 and can_wait(txn) then
+		return pause(txn, remaining_ms, (is_deploying or gate) and 2000 or 800)
+	end
 
+	if has_server then
+		if gate and can_wait(txn) then gate.enter(txn, backend, now_ms) end
+		return release(txn, remaining_ms, is_deploying)
+	end
+
+	if is_replaced then return send_back(txn) end
 	if is_rejected then return (is_vacant and give_up or send_back)(txn) end
 	return remaining_ms > 0 and release(txn, remaining_ms, is_deploying) or give_up(txn)
 end

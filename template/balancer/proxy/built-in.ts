@@ -2,6 +2,7 @@ import type { RoutesConfig } from "../../config/index.ts";
 import inside from "../inside/inside.ctmpl";
 import link from "../link/link.ctmpl";
 import linkLua from "../link/link.lua";
+import releaseGate from "../link/release-gate.lua";
 import auth from "../options/auth.lua";
 import forwardAuth from "../options/forward-auth.lua";
 import h2c from "../options/h2c.lua";
@@ -88,6 +89,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltInProxy>> = {
 			"h2c.lua": h2c,
 			"hold.lua": hold,
 			"link.lua": linkLua,
+			"release-gate.lua": releaseGate,
 			"unanswered.lua": unanswered,
 			"undelivered.http": "HTTP/1.1 425 Too Early\r\ncontent-length: 0\r\n\r\n",
 		},
