@@ -33,7 +33,7 @@ RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 ENV NODE_ENV=production XDG_CONFIG_HOME=/data/config
 
 # Follows the conventions of Consul's official image, so that its definitions work with the image name replaced
-# (docs/start/move.md).
+# (docs/migration/move.md).
 FROM programs AS disco
 COPY images/consul/ /usr/local/bin/
 RUN chmod 755 /usr/local/bin/consul /usr/local/bin/docker-entrypoint.sh \

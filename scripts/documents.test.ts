@@ -60,18 +60,18 @@ it("the index, the guides and the topics have at most 25,000 words", () => {
 // observability.test.ts checks the headings of the alerts.
 it("the pages that released messages, units and alerts name still exist", () => {
 	const named = [
-		"docs/operate/alerts.md",
-		"docs/operate/capacity.md",
-		"docs/operate/cluster.md",
-		"docs/operate/etcd-engine.md",
-		"docs/operate/lost-machine.md#two-incarnations",
-		"docs/operate/secure-a-cluster.md",
-		"docs/operate/tls.md",
+		"docs/reference/alerts.md",
+		"docs/reference/capacity.md",
+		"docs/migration/cluster.md",
+		"docs/migration/etcd-engine.md",
+		"docs/reference/recovery.md#two-incarnations",
+		"docs/migration/secure-a-cluster.md",
+		"docs/migration/tls.md",
 		"docs/reference/limits.md",
 		"docs/reference/metrics.md",
 		"docs/reference/registrator.md#health-checks",
 		"docs/reference/templates.md",
-		"docs/start/move.md",
+		"docs/migration/move.md",
 	];
 	expect(named.filter((name) => !exists(name))).toEqual([]);
 });
@@ -84,7 +84,7 @@ it("the README and the guides start disco-edge like docs/start/domains.md", () =
 	expect(findPageCommand("README.md", "docker run")).toBe(withoutAcme);
 	expect(findPageCommand("docs/start/toolkit.md", "docker run")).toBe(withoutAcme);
 	expect(findPageCommand("docs/start/three-machines.md", "docker run")).toBe(`${run} init`);
-	expect(findPageCommand("docs/start/move.md", "docker run").replace(/ -e DISCO_LABELS=\S+/, "")).toBe(run);
+	expect(findPageCommand("docs/migration/move.md", "docker run").replace(/ -e DISCO_LABELS=\S+/, "")).toBe(run);
 });
 
 it("the guide shows the shop's Compose file", () => {

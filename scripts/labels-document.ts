@@ -1,5 +1,5 @@
 /**
- * Writes the tables in docs/reference/labels.md from the table that the registrator translates labels with.
+ * Writes the tables in docs/migration/labels.md from the table that the registrator translates labels with.
  *
  *   node --import tsx scripts/labels-document.ts           writes them
  *   node --import tsx scripts/labels-document.ts --check   fails if the document is not up to date (npm run lint)
@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { Outcome, Row, Section } from "../registrator/mapping/labels/rows.ts";
 import { table } from "../registrator/mapping/labels/table.ts";
 
-const document = "docs/reference/labels.md";
+const document = "docs/migration/labels.md";
 const marker = "<!-- What follows is written by scripts/labels-document.ts. -->";
 const words: Readonly<Record<Outcome, string>> = {
 	translated: "translated",

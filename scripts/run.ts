@@ -55,11 +55,11 @@ const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 			summary: "docs/reference/command-line.md",
 			command: ["--import", "./test/support/load-typescript.mjs", "scripts/command-line-document.ts"],
 		},
-		labels: script("scripts/labels-document.ts", "docs/reference/labels.md"),
+		labels: script("scripts/labels-document.ts", "docs/migration/labels.md"),
 		metrics: script("scripts/metrics-document.ts", "docs/reference/metrics.md"),
 		imports: { summary: "docs/internals/imports.md", command: ["scripts/import-table.mjs"] },
 		matrix: {
-			summary: "the table in docs/reference/compatibility.md",
+			summary: "the table in docs/migration/compatibility.md",
 			command: ["node_modules/vitest/vitest.mjs", "run", "--project", "e2e", "test/matrix"],
 			env: { DISCO_MATRIX: "write" },
 		},

@@ -97,6 +97,6 @@ it.each([
 ])("move in from %s", options, (_, labels) => {
 	// This container only occupies the previous balancer's ports.
 	const before = `docker run -d --name proxy -p 80:5000 -p 443:5000 hello\ndocker run -d --name shop ${labels} hello\n`;
-	const commands = readBlocks("docs/start/move.md", "bash", "Traefik and nginx-proxy");
+	const commands = readBlocks("docs/migration/move.md", "bash", "Traefik and nginx-proxy");
 	return follow(before + withChecks(commands, { "docker run": "routed" }));
 });

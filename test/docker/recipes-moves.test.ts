@@ -38,7 +38,7 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 		image: "traefik:v3",
 		environment: { LEGO_CA_CERTIFICATES: machine.listeners },
 	};
-	const previous = new Recipe("from-traefik.md", machine, { "traefik:v3": traefik });
+	const previous = new Recipe("docs/migration/from-traefik.md", machine, { "traefik:v3": traefik });
 	previous.write(".env", `STAFF_USERS='${user}'\n`);
 	previous.save(previous.block("yaml", "Before the move"));
 	await previous.run("docker compose up -d");
@@ -48,7 +48,7 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 
 	// The balancer rejects a CA without an ACME address, so Pebble is configured together with the imported variables.
 	const edge = { image: "disco-edge", volumes: [`${machine.dir}:${machine.dir}:ro`] };
-	const recipe = new Recipe("from-traefik.md", machine, { "disco-edge": edge });
+	const recipe = new Recipe("docs/migration/from-traefik.md", machine, { "disco-edge": edge });
 	recipe.save(recipe.block("yaml", "Start disco next to Traefik"));
 	await recipe.follow("Start disco next to Traefik");
 	await waitsForPorts(recipe);
@@ -68,7 +68,7 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 
 it("disco takes over from nginx-proxy, and never serves a site without its password", async () => {
 	const proxy = application("http", "80", "nginx-proxy");
-	const previous = new Recipe("from-nginx-proxy.md", machine, { "nginx-proxy": proxy, "acme-companion": idle });
+	const previous = new Recipe("docs/migration/from-nginx-proxy.md", machine, { "nginx-proxy": proxy, "acme-companion": idle });
 	const proxies = `services:
   proxy:
     image: nginx-proxy
@@ -84,7 +84,7 @@ it("disco takes over from nginx-proxy, and never serves a site without its passw
 	previous.save(proxies, "compose.override.yaml");
 	await previous.run("docker compose up -d");
 
-	const recipe = new Recipe("from-nginx-proxy.md", machine);
+	const recipe = new Recipe("docs/migration/from-nginx-proxy.md", machine);
 	recipe.save(recipe.block("yaml", "Start disco next to nginx-proxy"));
 	await recipe.follow("Start disco next to nginx-proxy");
 	await waitsForPorts(recipe);

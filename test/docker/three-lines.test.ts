@@ -22,7 +22,7 @@ async function buildImage(): Promise<void> {
 		cpSync(join("examples", file), join(directory, "app", file.split("/").at(-1) ?? ""));
 	}
 
-	const [base = ""] = readBlocks("docs/start/move.md", "dockerfile", "In your own nginx or HAProxy image");
+	const [base = ""] = readBlocks("docs/migration/move.md", "dockerfile", "In your own nginx or HAProxy image");
 	const own =
 		"RUN ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env\nCOPY app /app\nWORKDIR /app\nENV PATH=$PATH:/app";
 	writeFileSync(join(directory, "Dockerfile"), `${base}${own}\n`);

@@ -8,7 +8,7 @@ import { expectScript, readBlocks } from "./pages.ts";
 /** test/examples/prometheus-secure.test.ts runs the commands of this page. */
 const testedElsewhere = ["docs/reference/metrics.md"];
 /** The commands of these pages start the agents that they need. */
-const withOwnAgents = ["docs/reference/configuration.md", "docs/operate/datacenters.md", "docs/operate/tls.md"];
+const withOwnAgents = ["docs/reference/configuration.md", "docs/migration/datacenters.md", "docs/migration/tls.md"];
 
 const commandsOf = (page: string) =>
 	readBlocks(page, "sh")

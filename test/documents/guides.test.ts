@@ -95,7 +95,7 @@ it("move in from Consul and consul-template", options, () => {
 		soon consul kv put -http-addr=10.0.0.1:8500 app/name shop
 		shows 8300 curl -s 10.0.0.11:8500/v1/status/leader
 	`;
-	const template = findPageCommand("docs/start/move.md", "disco-template").replace(
+	const template = findPageCommand("docs/migration/move.md", "disco-template").replace(
 		"/etc/consul-template.d",
 		"template.hcl",
 	);
@@ -110,7 +110,7 @@ it("move in from Consul and consul-template", options, () => {
 		"template.hcl": 'template { contents = "{{ key \\"app/name\\" }}" destination = "name" }',
 	};
 
-	return expectScript([servers, ...readBlocks("docs/start/move.md", "bash", "Servers"), afterwards].join("\n"), {
+	return expectScript([servers, ...readBlocks("docs/migration/move.md", "bash", "Servers"), afterwards].join("\n"), {
 		files,
 		timeoutMs,
 	});

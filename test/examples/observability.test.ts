@@ -28,7 +28,7 @@ testExamples([
 	},
 ]);
 
-it("uses only metrics that exist, and every alert has its section in docs/operate/alerts.md", () => {
+it("uses only metrics that exist, and every alert has its section in docs/reference/alerts.md", () => {
 	const known = new Set([
 		...Object.keys(agentMetrics).map((name) => prometheusName("consul", name)),
 		...[edgeMetrics, envMetrics, registratorMetrics, templateMetrics].flatMap((table) => Object.keys(table)),
@@ -41,10 +41,10 @@ it("uses only metrics that exist, and every alert has its section in docs/operat
 	);
 
 	expect(used.filter((name) => !known.has(name) && !known.has(`${name}_count`))).toEqual([]);
-	const sections = [...readFileSync("docs/operate/alerts.md", "utf8").matchAll(/^## (\w+)$/gm)].map(([, name]) => name);
+	const sections = [...readFileSync("docs/reference/alerts.md", "utf8").matchAll(/^## (\w+)$/gm)].map(([, name]) => name);
 	expect(sections).toEqual(alerts);
-	expect(rules.match(/docs\/operate\/alerts\.md#(\w+)/g)).toEqual(
-		alerts.map((name) => `docs/operate/alerts.md#${name.toLowerCase()}`),
+	expect(rules.match(/docs\/reference\/alerts\.md#(\w+)/g)).toEqual(
+		alerts.map((name) => `docs/reference/alerts.md#${name.toLowerCase()}`),
 	);
 });
 

@@ -25,7 +25,7 @@ export interface OwnCertificate {
 /** The advice for certificates that are loaded from files. */
 export const fileRenewalAdvice = {
 	certificate: "replace the file, and run disco reload",
-	authority: "create a new CA, and trust both until all certificates are replaced (docs/operate/tls.md)",
+	authority: "create a new CA, and trust both until all certificates are replaced (docs/migration/tls.md)",
 };
 /** The advice for certificates that the servers have signed. */
 export const serverRenewalAdvice = {

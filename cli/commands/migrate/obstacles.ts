@@ -48,7 +48,7 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 
 	if (from.usesTls && !to.usesTls) {
 		const text = "the old servers use TLS, the new ones do not";
-		const advice = `give the new servers certificates for server.${from.datacenter}.consul from the same CA (docs/operate/tls.md)`;
+		const advice = `give the new servers certificates for server.${from.datacenter}.consul from the same CA (docs/migration/tls.md)`;
 		yield critical("TLS_MISSING", text, advice);
 	}
 	if (!from.usesTls && to.usesTls) {
@@ -79,7 +79,7 @@ function* oldServerObstacles(from: Side): Generator<Finding> {
 		const text =
 			"the old servers keep their state in etcd, so the last one would still accept writes when the others are stopped";
 		const advice =
-			"pause the programs that write, and move the state with disco snapshot save and restore (docs/operate/etcd-engine.md)";
+			"pause the programs that write, and move the state with disco snapshot save and restore (docs/migration/etcd-engine.md)";
 		yield critical("OLD_STATE_IN_ETCD", text, advice);
 	}
 
@@ -120,7 +120,7 @@ function* newServerObstacles(from: Side, to: Side): Generator<Finding> {
 			sharedAgents.length > 0 ? `these agents (${sharedAgents.join(", ")})` : "servers in other datacenters";
 		const text = `${subject} already know the new servers, and writes that the new servers accept before the migration would be lost`;
 		const advice =
-			"stop the new servers, and start them with different names and empty data directories. List only the new servers in their retry_join, and leave retry_join_wan unset (docs/start/move.md)";
+			"stop the new servers, and start them with different names and empty data directories. List only the new servers in their retry_join, and leave retry_join_wan unset (docs/migration/move.md)";
 		yield critical("AGENTS_USE_BOTH", text, advice);
 	}
 

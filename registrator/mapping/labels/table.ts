@@ -97,7 +97,7 @@ const service: Section = {
 		),
 		translated(
 			"loadbalancer.healthcheck.{path,method,scheme,hostname,port,mode,interval,timeout}",
-			"become a [check](checks.md) with HTTP, HTTPS or gRPC. A different `port` requires `-internal`",
+			"become a [check](../reference/checks.md) with HTTP, HTTPS or gRPC. A different `port` requires `-internal`",
 		),
 		translated(
 			"loadbalancer.healthcheck.{status,followredirects}",
@@ -125,7 +125,7 @@ const middleware: Section = {
 	title: "Traefik: middlewares",
 	introduction: `These labels begin with \`traefik.http.middlewares.NAME.\`. Middlewares that are defined in files or on other running containers have the same outcomes.
 A middleware that fails closed, that is unknown, or that sets an option a second time becomes \`ROUTE_USE=NAME\`. The route returns 503 until you or [the import](traefik-import.md) have
-written an option set or a [partial](balancer.md#extending-the-template) of that name.`,
+written an option set or a [partial](../reference/balancer.md#extending-the-template) of that name.`,
 	unknown: "closes",
 	rows: [
 		translated("chain.middlewares", "is replaced by its members"),
@@ -321,7 +321,7 @@ const traefikFiles: Section = {
 			"use the registrator's `-only label=traefik.enable=true` and `-network`",
 		),
 		ignored("entryPoints.NAME.forwardedHeaders.*", "use `-trusted-proxies`"),
-		ignored("certificatesResolvers.* tls.certificates acme.json", "see [certificates](certificates.md)"),
+		ignored("certificatesResolvers.* tls.certificates acme.json", "see [certificates](../reference/certificates.md)"),
 		ignored("api.* accessLog.* log.* metrics.* tracing.* ping.*", "they apply only to Traefik itself"),
 	],
 };
@@ -416,11 +416,11 @@ Only file names are read, up to 10,000 per directory. As long as the balancer fi
 		ignored("certs/HOST.dhparam.pem dhparam.pem DHPARAM_{BITS,SKIP}", "the balancer needs no such parameters"),
 		ignored(
 			"conf.d/* toplevel.conf.d/* proxy.conf network_internal.conf 50x.html nginx.tmpl",
-			"disco cannot see these files. Recreate their settings in [partials](balancer.md#extending-the-template). If you narrowed the internal network, set `SERVICE_ROUTE_ALLOW`",
+			"disco cannot see these files. Recreate their settings in [partials](../reference/balancer.md#extending-the-template). If you narrowed the internal network, set `SERVICE_ROUTE_ALLOW`",
 		),
 		ignored(
 			"HTTP_PORT HTTPS_PORT ENABLE_IPV6 TRUST_DOWNSTREAM_PROXY DISABLE_ACCESS_LOGS LOG_{FORMAT,FORMAT_ESCAPE,JSON} DOCKER_*",
-			"these are variables of nginx-proxy itself. Use the [options of the balancer](balancer.md#options-of-the-balancer) and the registrator",
+			"these are variables of nginx-proxy itself. Use the [options of the balancer](../reference/balancer.md#options-of-the-balancer) and the registrator",
 		),
 		ignored(
 			"DEFAULT_{HOST,ROOT} DEBUG_ENDPOINT ENABLE_{HTTP2,HTTP3,PROXY_PROTOCOL} NON_GET_REDIRECT TRUST_DEFAULT_CERT PREFER_IPV6_NETWORK RESOLVERS SHA1_UPSTREAM_NAME NGINX_CONTAINER_LABEL ACME_HTTP_CHALLENGE_ACCEPT_UNKNOWN_HOST",

@@ -6,7 +6,7 @@ export const traefik: RouteOption<readonly string[]> = {
 	label: "TRAEFIK",
 	example: "tls,explicit",
 	meaning:
-		"is written by [the import](traefik-import.md). With `tls`, routers without entry points also serve HTTPS. With `explicit`, containers need `traefik.enable`",
+		"is written by [the import](../migration/traefik-import.md). With `tls`, routers without entry points also serve HTTPS. With `explicit`, containers need `traefik.enable`",
 	read(text) {
 		const settings = parseList(text.toLowerCase());
 		if (settings.some((setting) => setting !== "tls" && setting !== "explicit"))

@@ -2,7 +2,7 @@ import type { Difference } from "./compare.ts";
 import type { Step } from "./dice.ts";
 
 /**
- * Differences that are intended, or that are bugs of the reference. docs/reference/differences.md describes them for
+ * Differences that are intended, or that are bugs of the reference. docs/migration/differences.md describes them for
  * users.
  */
 const expected: readonly ((difference: Difference, step: Step) => boolean)[] = [

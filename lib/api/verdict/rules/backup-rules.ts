@@ -130,7 +130,7 @@ function findConflictingIncarnations(facts: PoolFacts): readonly Finding[] {
 		failure(
 			"two-incarnations",
 			`this cluster has servers with different data, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${describeIncarnation(agentIncarnation)}`,
-			"save a snapshot of each incarnation, and stop the servers of the incarnation that you do not want.\nClient agents move to a restored cluster when their own servers are gone, unless both clusters ran side by side for two minutes. They never move back. Agents that do not move have to join again (docs/operate/lost-machine.md#two-incarnations)",
+			"save a snapshot of each incarnation, and stop the servers of the incarnation that you do not want.\nClient agents move to a restored cluster when their own servers are gone, unless both clusters ran side by side for two minutes. They never move back. Agents that do not move have to join again (docs/reference/recovery.md#two-incarnations)",
 		),
 	];
 }
