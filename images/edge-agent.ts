@@ -5,8 +5,8 @@ import { agentAddress } from "./child.ts";
 
 export const agentDir = "/data/agent";
 /**
- * Returns the path of a file that `disco cluster init` and `join` write (docs/migration/secure-a-cluster.md). They write
- * the identity last, so once it exists, the other files do too.
+ * Returns the path of a file that `disco cluster init` and `join` write (docs/migration/secure-a-cluster.md). They
+ * write the identity last, so once it exists, the other files do too.
  */
 export const clusterFile = (name: string) => `${agentDir}/cluster/${name}`;
 const identityFile = clusterFile("identity.json");

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { expect, it } from "vitest";
+import { readSidebar } from "../site/sidebar.ts";
 import { findPageCommand, readBlocks } from "../test/documents/pages.ts";
 import { projectFiles } from "./test/suites.ts";
 
@@ -9,6 +10,9 @@ import { projectFiles } from "./test/suites.ts";
 const pages = projectFiles().filter((path) => path.endsWith(".md") && !path.startsWith("test/conformance/"));
 const readProse = (page: string) => readFileSync(page, "utf8").replaceAll(/^ *```[\s\S]*?^ *```$/gm, "");
 const linksIn = (prose: string) => [...prose.matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = ""]) => link);
+
+/** These pages only keep an old address working. */
+const movedPages = pages.filter((page) => readFileSync(page, "utf8").startsWith("# Moved\n"));
 
 /** Returns whether a link's file exists, and has a heading that matches the link's anchor on GitHub. */
 function exists(target: string): boolean {
@@ -41,10 +45,14 @@ it("pages name source files that exist", () => {
 	expect(missing).toEqual([]);
 });
 
-it("the manual's index lists every page", () => {
-	const index = readProse("docs/README.md");
-	const manual = pages.filter((page) => page.startsWith("docs/")).map((page) => relative("docs", page));
-	expect(manual.filter((name) => name !== "README.md" && !index.includes(`(${name})`))).toEqual([]);
+it("the manual's index lists every page, in the part to which its directory belongs", () => {
+	const listed = readSidebar("docs").flatMap(({ text, items }) => {
+		const dir = text === "Guides" ? "start" : text.toLowerCase();
+		return items.map(({ link }) => `docs/${dir}/${basename(link)}.md`);
+	});
+
+	const manual = pages.filter((page) => page.startsWith("docs/") && !movedPages.includes(page));
+	expect(["docs/README.md", ...listed].sort()).toEqual(manual.sort());
 });
 
 it("the index, the guides and the topics have at most 25,000 words", () => {
@@ -57,23 +65,15 @@ it("the index, the guides and the topics have at most 25,000 words", () => {
 	expect(words.length).toBeLessThanOrEqual(25_000);
 });
 
-// observability.test.ts checks the headings of the alerts.
-it("the pages that released messages, units and alerts name still exist", () => {
-	const named = [
-		"docs/reference/alerts.md",
-		"docs/reference/capacity.md",
-		"docs/migration/cluster.md",
-		"docs/migration/etcd-engine.md",
-		"docs/reference/recovery.md#two-incarnations",
-		"docs/migration/secure-a-cluster.md",
-		"docs/migration/tls.md",
-		"docs/reference/limits.md",
-		"docs/reference/metrics.md",
-		"docs/reference/registrator.md#health-checks",
-		"docs/reference/templates.md",
-		"docs/migration/move.md",
-	];
+it("the addresses that released messages, units, alerts and examples name still exist", () => {
+	const named = readFileSync("test/documents/released-addresses.txt", "utf8").match(/^docs\/.+/gm) ?? [];
+	expect(named).not.toEqual([]);
 	expect(named.filter((name) => !exists(name))).toEqual([]);
+});
+
+it("no page links to the old address of a moved one", () => {
+	const targets = pages.flatMap((page) => linksIn(readProse(page)).map((link) => join(dirname(page), link)));
+	expect(targets.filter((target) => movedPages.includes(target.replace(/#.*/, "")))).toEqual([]);
 });
 
 // The tests with Docker run the commands of docs/start/domains.md.
@@ -105,8 +105,9 @@ it("comments refer only to documents in the repository", () => {
 			.split("\n")
 			.flatMap((line, at) => {
 				const named = [...line.matchAll(/(?:^|[\s"'`(])([\w./-]*\w\.md\b(?:#[\w-]+)?)/g)].map(([, name = ""]) => name);
+				// A path that begins with `..` is a link in the text of a generated page.
 				const missing = named.filter((name) =>
-					name.includes("/") ? !exists(name) : !documents.has(name.replace(/#.*/, "")),
+					name.includes("/") ? !exists(name.replace(/^\.\./, "docs")) : !documents.has(name.replace(/#.*/, "")),
 				);
 				const numbered = /^\s*(\/?\*|\/\/|#).*\bdecisions? \d/.test(line) ? ["a numbered decision"] : [];
 				return [...missing, ...numbered].map((name) => `${path}:${at + 1} names ${name}`);

@@ -166,11 +166,11 @@ function makeDeb(architecture, runtime) {
 	// The files in /etc refer to these old page names. Those files must not change, because dpkg would then interrupt the
 	// upgrade to ask about edited ones.
 	for (const [oldName, page] of Object.entries({
-		cluster: "cluster",
-		"secure-a-cluster": "secure-a-cluster",
-		operations: "backup",
+		cluster: "migration/cluster",
+		"secure-a-cluster": "migration/secure-a-cluster",
+		operations: "reference/backup",
 	}))
-		symlinkSync(`operate/${page}.md`, join(documents, `docs/${oldName}.md`));
+		symlinkSync(`${page}.md`, join(documents, `docs/${oldName}.md`));
 
 	writeFileSync(
 		join(documents, "copyright"),

@@ -7,7 +7,11 @@ import { outcome, succeed } from "../support/programs.ts";
 
 // Tests the images of projects that migrate from registrator and consul-template (docs/migration/move.md).
 
-const [debian = "", alpine = ""] = readBlocks("docs/migration/move.md", "dockerfile", "In your own nginx or HAProxy image");
+const [debian = "", alpine = ""] = readBlocks(
+	"docs/migration/move.md",
+	"dockerfile",
+	"In your own nginx or HAProxy image",
+);
 const image = "own-balancer";
 
 /** Builds the image, and returns the output of a script in it. */

@@ -23,11 +23,11 @@ export class Recipe {
 	readonly #page: string;
 	readonly #options: { readonly cwd: string; readonly env: Readonly<Record<string, string>> };
 
-	/** `images` replace the images with these names. */
+	/** `page` is a path, or a name in docs/recipes/. `images` replace the images with these names. */
 	constructor(page: string, machine: RecipeMachine, images: Readonly<Record<string, StandIn>> = {}) {
 		const { path, remove } = newDir();
 		this.dir = path;
-		this.#page = `docs/recipes/${page}`;
+		this.#page = page.includes("/") ? page : `docs/recipes/${page}`;
 		this.#options = { cwd: path, env: { ...composeEnvironment, CURL_HOME: machine.dir } };
 
 		const edge = {

@@ -68,7 +68,10 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 
 it("disco takes over from nginx-proxy, and never serves a site without its password", async () => {
 	const proxy = application("http", "80", "nginx-proxy");
-	const previous = new Recipe("docs/migration/from-nginx-proxy.md", machine, { "nginx-proxy": proxy, "acme-companion": idle });
+	const previous = new Recipe("docs/migration/from-nginx-proxy.md", machine, {
+		"nginx-proxy": proxy,
+		"acme-companion": idle,
+	});
 	const proxies = `services:
   proxy:
     image: nginx-proxy

@@ -41,7 +41,9 @@ it("uses only metrics that exist, and every alert has its section in docs/refere
 	);
 
 	expect(used.filter((name) => !known.has(name) && !known.has(`${name}_count`))).toEqual([]);
-	const sections = [...readFileSync("docs/reference/alerts.md", "utf8").matchAll(/^## (\w+)$/gm)].map(([, name]) => name);
+	const sections = [...readFileSync("docs/reference/alerts.md", "utf8").matchAll(/^## (\w+)$/gm)].map(
+		([, name]) => name,
+	);
 	expect(sections).toEqual(alerts);
 	expect(rules.match(/docs\/reference\/alerts\.md#(\w+)/g)).toEqual(
 		alerts.map((name) => `docs/reference/alerts.md#${name.toLowerCase()}`),
