@@ -5,8 +5,8 @@ import { knownIssues } from "./excuses.ts";
 
 const rows = readFileSync("docs/reference/known-issues.md", "utf8").split("\n");
 
-test.each(Object.entries(knownIssues))("the excuse '%s' has one entry in the known issues", (_, beginning) => {
-	expect(rows.filter((row) => row.startsWith(`| ${beginning}`))).toHaveLength(1);
+test.each(Object.entries(knownIssues))("the excuse '%s' has one entry in the known issues", (_, text) => {
+	expect(rows.filter((row) => row.split("|")[1]?.includes(text))).toHaveLength(1);
 });
 
 // The compiler checks the excuses in code. A test that avoids a fault altogether names it in a comment.

@@ -1,10 +1,10 @@
-/** The faults that tests tolerate. Each text is the beginning of an entry in docs/reference/known-issues.md. */
+/** The faults that tests tolerate. Each text is a part of one entry in docs/reference/known-issues.md. */
 export const knownIssues = {
 	"stop signal": "A few requests arrive after the stop signal",
-	"held during a reload": "A request that begins to wait during a reload",
-	"held under other rules": "Held requests get 503 if the replacement has",
-	"held through two updates": "Held requests get 503 if a second update",
-	"held during a crash": "Held requests get 503 if the balancer",
+	"held during a reload": "Held requests get 503 if they begin to wait during a reload",
+	"held under other rules": "Held requests fail if the replacement has",
+	"held through two updates": "if a second update stops the starting replacement",
+	"held during a crash": "if the balancer crashes or cannot change HAProxy",
 	"next owner of an address": "A request reaches another container",
 	"Docker restarts": "A restart of Docker interrupts",
 	"handed back": "A request that meets a stopping container on another machine",
