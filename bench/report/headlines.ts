@@ -12,7 +12,7 @@ interface Headline {
 /** The figures by which a user would choose, including those that speak against disco. */
 const headlines: readonly Headline[] = [
 	{
-		label: "time until a new container gets requests",
+		label: "time until one more replica gets requests",
 		peer: "Consul and consul-template",
 		source: ["From Docker to HAProxy", "one more instance: until HAProxy serves it"],
 	},
