@@ -75,8 +75,10 @@ const sharedOptions = parseOptions(await discoHelp(["acl", "policy", "list", "-h
 	/^-(datacenter|stale|format|meta)\b/.test(name),
 );
 
-const isShared = (option: Option) =>
-	sharedOptions.some(({ name, usage }) => name === option.name && usage === option.usage);
+const includes = (options: readonly Option[], option: Option) =>
+	options.some(({ name, usage }) => name === option.name && usage === option.usage);
+
+const flagName = ({ name }: Option) => `\`${name.split(" ")[0]}\``;
 
 /** Matches a line of a list of commands, with the name and the summary. */
 const commandLine = /^ {2}([a-z][\w-]*) {2,}(\S.*)$/gm;
@@ -90,8 +92,25 @@ function commandList(parent: string, summaries: readonly (readonly [string, stri
 const parseCommands = (help: string) =>
 	[...help.matchAll(commandLine)].map(([, name = "", summary = ""]) => [name, summary] as const);
 
-/** Converts a paragraph of a help text to Markdown. */
-function paragraph(text: string): string {
+/** The options that each section so far has described, by the section's title. */
+const describedOptions = new Map<string, readonly Option[]>();
+
+/** With fewer common options, a link to another command is not worth the reader's jump. */
+const repeatedMin = 3;
+
+/** Returns the earlier section that describes the most of these options, and those options. */
+function findRepeated(options: readonly Option[]) {
+	const overlaps = [...describedOptions].map(([title, described]) => ({
+		title,
+		options: options.filter((option) => includes(described, option)),
+	}));
+	return overlaps
+		.sort((a, b) => b.options.length - a.options.length)
+		.find((each) => each.options.length >= repeatedMin);
+}
+
+/** Converts a paragraph of a help text to Markdown, without the options that are described elsewhere. */
+function paragraph(text: string, omitted: readonly Option[]): string {
 	const lines = text.split("\n");
 	if (text.startsWith("Usage: "))
 		return block(
@@ -101,7 +120,7 @@ function paragraph(text: string): string {
 
 	const options = /^(?:(Options|[\w ]+ options):\n)? {2}-/.exec(text);
 	if (options !== null) {
-		const own = parseOptions(text).filter((option) => !isShared(option));
+		const own = parseOptions(text).filter((option) => !includes(omitted, option));
 		return own.length === 0 ? "" : `${options[1] ?? "Options"}:\n\n${optionList(own)}`;
 	}
 
@@ -117,13 +136,26 @@ function section(heading: string, help: string): string {
 	const paragraphs = help.trim().split(/\n\n+/);
 	const own = paragraphs.filter((text) => !text.startsWith("Options for the connection"));
 
-	const shared = parseOptions(own.join("\n"))
-		.filter(isShared)
-		.map(({ name }) => `\`${name.split(" ")[0]}\``);
+	const options = parseOptions(own.join("\n"));
+	const repeated = findRepeated(options);
+	const omitted = [...sharedOptions, ...(repeated?.options ?? [])];
+	describedOptions.set(
+		heading.replace(/^#+ /, ""),
+		options.filter((option) => !includes(omitted, option)),
+	);
+
+	const repeatedLine =
+		repeated === undefined
+			? ""
+			: `Options as for [\`${repeated.title}\`](${anchor(repeated.title)}): ${repeated.options.map(flagName).join(", ")}.`;
+
+	const shared = options.filter((option) => includes(sharedOptions, option)).map(flagName);
 	if (own.length < paragraphs.length) shared.push("[connection](#options-for-the-connection)");
 	const sharedLine = shared.length === 0 ? "" : `[Shared options](#shared-options): ${shared.join(", ")}.`;
 
-	return [heading, ...own.map(paragraph), sharedLine].filter((part) => part !== "").join("\n\n");
+	return [heading, ...own.map((text) => paragraph(text, omitted)), repeatedLine, sharedLine]
+		.filter((part) => part !== "")
+		.join("\n\n");
 }
 
 /** Returns the sections of a command of `disco` and of all its subcommands. */
@@ -132,17 +164,22 @@ async function discoSections(words: readonly string[]): Promise<string[]> {
 	const help = await discoHelp([...words, "-h"]);
 	// The help of `disco routes` names its subcommands in a sentence, not in a list.
 	const subcommands =
-		title === "disco routes"
-			? Object.entries(routes.commands ?? {}).map(([name, { summary }]) => [name, summary] as const)
-			: parseCommands(help);
+		title === "disco routes" ? Object.keys(routes.commands ?? {}) : parseCommands(help).map(([name]) => name);
 	const heading = `${words.length === 1 ? "###" : "####"} ${title}`;
 	const own = section(heading, help.replaceAll(commandLine, "").replace(/:(?=\n\n\n)/, "."));
-	const below = await Promise.all(subcommands.map(([name]) => discoSections([...words, name])));
+	const links = subcommands.map((name) => `[\`${name}\`](${anchor(`${title} ${name}`)})`);
 
 	return [
-		subcommands.length === 0 ? own : `${own}\n\nSubcommands:\n\n${commandList(title, subcommands)}`,
-		...below.flat(),
+		links.length === 0 ? own : `${own}\n\nSubcommands: ${links.join(", ")}.`,
+		...(await sectionsBelow(words, subcommands)),
 	];
+}
+
+/** Handles one command after the other, because a section refers to the options of earlier ones. */
+async function sectionsBelow(words: readonly string[], names: readonly string[]): Promise<string[]> {
+	const below: string[] = [];
+	for (const name of names) below.push(...(await discoSections([...words, name])));
+	return below;
 }
 
 const topLevel = parseCommands(await discoHelp(["help", "-all"])).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -150,7 +187,10 @@ const sections = [
 	`## disco\n\n${commandList("disco", topLevel)}`,
 	`### Shared options\n\nEach command lists which of these it has.\n\n${optionList(sharedOptions)}`,
 	`### Options for the connection\n\nNearly every command that talks to an agent has these options.\n\n${optionList(parseOptions(flagsHelp(clientFlags)))}`,
-	...(await Promise.all(topLevel.map(([name]) => discoSections([name])))).flat(),
+	...(await sectionsBelow(
+		[],
+		topLevel.map(([name]) => name),
+	)),
 	section("## disco-registrator", registratorHelp()),
 	section("## disco-template", templateHelp()),
 	section(
