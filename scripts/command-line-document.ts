@@ -12,6 +12,7 @@ import { clientFlags } from "../cli/input/connection-flags.ts";
 import { usage as envHelp } from "../envconsul/command-line.ts";
 import { flagsHelp } from "../lib/options/flags.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";
+import { slugify } from "../site/markdown.ts";
 import { balancerCommand } from "../template/balancer/command.ts";
 import { helpText as templateHelp } from "../template/config/flags.ts";
 import { statusCommand } from "../template/report/status-command.ts";
@@ -109,8 +110,53 @@ function findRepeated(options: readonly Option[]) {
 		.find((each) => each.options.length >= repeatedMin);
 }
 
+/** Maps the options that a page of keys names to their entries. `parts` matches the headings of one program's keys. */
+function readKeyLinks(page: string, parts: RegExp): Map<string, string> {
+	const links = new Map<string, string>();
+	let headings: string[] = [];
+
+	for (const line of readFileSync(`docs/reference/${page}`, "utf8").split("\n")) {
+		const [, level, title] = /^#(#+) (.+)/.exec(line) ?? [];
+		if (level !== undefined && title !== undefined) headings = [...headings.slice(0, level.length - 1), title];
+		if (!line.startsWith("Type: ") || !parts.test(headings.join("/"))) continue;
+
+		const flags = line.split(/Options?: /)[1]?.match(/`-[\w-]+`/g) ?? [];
+		for (const flag of flags) links.set(flag, `${page}#${slugify(headings.at(-1) ?? "")}`);
+	}
+	return links;
+}
+
+// The agent's help has no group of common options, but that of `cluster init` repeats them.
+const agentLinks = readKeyLinks("agent-keys.md", /./);
+for (const option of parseOptions(await discoHelp(["cluster", "init", "-h"]))) agentLinks.delete(flagName(option));
+
+const keyLinks = new Map([
+	["disco agent", agentLinks],
+	["disco-template", readKeyLinks("tool-keys.md", /^(Both programs|disco-template(?!\/Routes))/)],
+	["disco-template balancer", readKeyLinks("tool-keys.md", /^disco-template\/Routes/)],
+	["disco-env", readKeyLinks("tool-keys.md", /^Both programs/)],
+]);
+
+/** Matches help that applies only to the command line, so that the entry of a key cannot replace it. */
+const commandLineOnly = /can be repeated|preceding|other users|arguments after/i;
+
+/** Describes a group of options. A less common option that only sets a configuration key links to that key instead. */
+function optionGroup(command: string, group: string, options: readonly Option[]): string {
+	const links = group === "Common options" ? undefined : keyLinks.get(command);
+	const linked = options.filter((option) => links?.has(flagName(option)) && !commandLineOnly.test(option.usage));
+	const described = options.filter((option) => !linked.includes(option));
+	const names = linked.map((option) => `[${flagName(option)}](${links?.get(flagName(option))})`).join(", ");
+
+	if (described.length === 0) return `${group}: ${names}.`;
+	return `${group}:\n\n${optionList(described)}${linked.length === 0 ? "" : `\n- ${names}`}`;
+}
+
 /** Converts a paragraph of a help text to Markdown, without the options that are described elsewhere. */
-function paragraph(text: string, omitted: readonly Option[]): string {
+function paragraph(command: string, text: string, omitted: readonly Option[]): string {
+	// The heading and the list of subcommands already say this.
+	const obvious = [command, `Usage: ${command} [options]`, `Usage: ${command} COMMAND [options] [arguments]`];
+	if (obvious.includes(text.trim())) return "";
+
 	const lines = text.split("\n");
 	if (text.startsWith("Usage: "))
 		return block(
@@ -121,7 +167,7 @@ function paragraph(text: string, omitted: readonly Option[]): string {
 	const options = /^(?:(Options|[\w ]+ options):\n)? {2}-/.exec(text);
 	if (options !== null) {
 		const own = parseOptions(text).filter((option) => !includes(omitted, option));
-		return own.length === 0 ? "" : `${options[1] ?? "Options"}:\n\n${optionList(own)}`;
+		return own.length === 0 ? "" : optionGroup(command, options[1] ?? "Options", own);
 	}
 
 	const [first = "", ...rest] = lines;
@@ -133,6 +179,7 @@ function paragraph(text: string, omitted: readonly Option[]): string {
 }
 
 function section(heading: string, help: string): string {
+	const command = heading.replace(/^#+ /, "");
 	const paragraphs = help.trim().split(/\n\n+/);
 	const own = paragraphs.filter((text) => !text.startsWith("Options for the connection"));
 
@@ -140,7 +187,7 @@ function section(heading: string, help: string): string {
 	const repeated = findRepeated(options);
 	const omitted = [...sharedOptions, ...(repeated?.options ?? [])];
 	describedOptions.set(
-		heading.replace(/^#+ /, ""),
+		command,
 		options.filter((option) => !includes(omitted, option)),
 	);
 
@@ -153,7 +200,7 @@ function section(heading: string, help: string): string {
 	if (own.length < paragraphs.length) shared.push("[connection](#options-for-the-connection)");
 	const sharedLine = shared.length === 0 ? "" : `[Shared options](#shared-options): ${shared.join(", ")}.`;
 
-	return [heading, ...own.map((text) => paragraph(text, omitted)), repeatedLine, sharedLine]
+	return [heading, ...own.map((text) => paragraph(command, text, omitted)), repeatedLine, sharedLine]
 		.filter((part) => part !== "")
 		.join("\n\n");
 }
