@@ -134,7 +134,7 @@ const keyLinks = new Map([
 	["disco agent", agentLinks],
 	["disco-template", readKeyLinks("tool-keys.md", /^(Both programs|disco-template(?!\/Routes))/)],
 	["disco-template balancer", readKeyLinks("tool-keys.md", /^disco-template\/Routes/)],
-	["disco-env", readKeyLinks("tool-keys.md", /^Both programs/)],
+	["disco-env", readKeyLinks("tool-keys.md", /^(Both programs|disco-env\/(Names|Files))/)],
 ]);
 
 /** Matches help that applies only to the command line, so that the entry of a key cannot replace it. */

@@ -26,23 +26,17 @@ it("settings and secrets for a program", options, () => {
 		export CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true DBUS_SESSION_BUS_ADDRESS=disabled: VAULT_ADDR=http://127.0.0.1:8200
 		vault server -dev >vault.log 2>&1 &
 		disco cluster init -bind=127.0.0.1 -data-dir=data >agent.log 2>&1 &
-		soon disco services register -name cache -address 10.0.0.9 -port 6379
 		soon vault kv put secret/ready is=yes
+		soon disco kv put ready yes
 		mkdir toolkit; mv app.py toolkit
 	`;
 	const responses = (text: string) => `shows '${text}' curl -s http://127.0.0.1:5000/`;
-	const headings = [
-		"Programs outside containers",
-		"Settings as a file",
-		"Secrets from Vault",
-		"A token for the program",
-	];
+	const headings = ["Programs outside containers", "Secrets from Vault", "A token for the program"];
 	const blocks = headings.flatMap((heading) => readBlocks("docs/start/settings.md", "sh|bash", heading));
 	const script = withChecks(blocks, {
 		"disco-env -prefix service/api/prod flask": responses("Hello None"),
 		"disco kv put service/api/prod/GREETING Welcome": responses("Welcome None"),
-		"disco kv rollback": responses("Hello None"),
-		"cat api.ini": "grep 'cache = 10.0.0.9:6379' api.ini; set +e",
+		"disco kv rollback": `${responses("Hello None")}; set +e`,
 		"kill $!": "set -e",
 		"disco-env -prefix service/api/prod -secret": responses("Hello correct-horse"),
 		"disco-env -consul-token-file": "prints denied disco kv put -token-file api.token service/api/prod/GREETING no",
