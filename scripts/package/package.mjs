@@ -197,7 +197,8 @@ function control(architecture, dir) {
 	const size = execFileSync("du", ["-sk", dir], { encoding: "utf8" }).split("\t")[0];
 	const fields = {
 		Package: "disco",
-		Version: version,
+		// dpkg sorts a prerelease before its release only with a tilde.
+		Version: version.replace("-", "~"),
 		Architecture: architectures[architecture],
 		Maintainer: "disco",
 		"Installed-Size": size,
