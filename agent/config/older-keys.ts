@@ -50,7 +50,7 @@ const reasonsWithoutEffect: Readonly<Record<string, string>> = {
 	feature_gates: "has no effect; disco has no feature gates",
 	raft_boltdb: "has no effect; disco has its own log store",
 	raft_logstore: "has no effect; disco has its own log store",
-	raft_prevote_disabled: "has no effect; disco's elections have no pre-vote",
+	raft_prevote_disabled: "has no effect; disco's pre-votes cannot be turned off",
 	revision: setInternally,
 	segment_limit: setInternally,
 	segment_name_limit: setInternally,
