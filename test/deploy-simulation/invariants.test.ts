@@ -549,8 +549,9 @@ test.each([
 	{ hasUploads: true, afterMs: 5_000 },
 	{ hasUploads: false, afterMs: 1_000 },
 	{ hasUploads: false, afterMs: 5_000 },
-])("after a lost command, a rollback leads to the last completed release: %j", async ({ hasUploads, afterMs }) => {
-	const world = await runningWorld({ hasUploads });
+	{ hasMigration: true, afterMs: 8_000 },
+])("after a lost command, a rollback leads to the last completed release: %j", async ({ afterMs, ...shape }) => {
+	const world = await runningWorld(shape);
 	const third = { ...first, number: 3 };
 	await world.deploy({ ...first, number: 2 });
 	await world.deploy(third, { interruption: { kind: "kill", afterMs } });

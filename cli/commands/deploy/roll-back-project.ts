@@ -78,8 +78,8 @@ async function chooseRelease(
 			.flatMap(({ node, engine }) => services.map(({ name, image }) => ({ key: `${name}@${node}`, image, engine })))
 			.filter(({ key }) => key in journal.pending);
 
-	// Once a later run has finished, an unfinished service affects only the rollbacks that select it.
-	const relevant = journal.rollbackIndex === undefined ? project.services : project.all;
+	// Once a later run has finished, an unfinished service affects only the rollbacks that select it. None runs a job.
+	const relevant = journal.rollbackIndex === undefined ? project.services.filter(({ isJob }) => !isJob) : project.all;
 	if (listPending(relevant).length === 0) return releases.find((each) => differsFromRelease(current, each));
 
 	const release = releases[journal.rollbackIndex ?? 0];

@@ -79,8 +79,9 @@ function describeState(ending: Ending): string {
 		const done = command === "deploy" ? "Deployed" : `Rolled back ${touched.join(", ")}`;
 		if (toleratedFailure !== undefined) return `${done}, although ${toleratedFailure}.`;
 
-		const version = command === "deploy" ? "new" : "older";
-		return `${done} in ${duration}: the ${version} version ${outages?.length === 0 ? "is serving" : "stays in place"}.`;
+		// A rollback may have skipped the service that visitors see, so it does not say which version is serving.
+		if (command === "rollback") return `${done} in ${duration}.`;
+		return `${done} in ${duration}: the new version ${outages?.length === 0 ? "is serving" : "stays in place"}.`;
 	}
 
 	if (names !== "")
