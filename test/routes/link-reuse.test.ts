@@ -192,9 +192,9 @@ test("new requests stay on their machine while the other one hands the held ones
 	await route.expectEachDeliveredOnce();
 });
 
-test("delivered requests that stay open hold back no others", async () => {
+test("neither open requests nor replicas that never listen hold back the requests for another one", async () => {
 	const route = await vacateRoute("polls");
-	await route.send(800);
+	await route.send(400);
 
 	const [respond] = route.next.server.listeners("request");
 	const polls: unknown[][] = [];
@@ -203,9 +203,18 @@ test("delivered requests that stay open hold back no others", async () => {
 		else respond?.(request, response);
 	});
 	await route.next.listen();
+	m2.runUnseen("polls/polls-2", route.next, route.labels);
+	await m2.balancer.until(route.labels.route, 200);
 	await route.replace();
+	for (const name of ["polls-3", "polls-4"])
+		await m2.run(`polls/${name}`, await createApplication(name, []), route.labels);
 
-	await expect.poll(() => polls.length).toBe(800);
+	// Nothing has responded, so only the hand-backs could close the gate.
+	const refusedAt = `get var proc.refused_${(await findServer("polls-2"))?.backend}`;
+	await expect.poll(() => polls.length, { timeout: 90_000 }).toBe(400);
+	expect(await nodeHaproxyClient.ask({ path: join(m1.dir, "run/haproxy.sock") }, refusedAt, 10_000)).toMatch(
+		/not found/,
+	);
 	expect((await m1.balancer.ask(route.labels.route)).status).toBe(200);
 	for (const poll of polls) respond?.(...poll);
 	await route.expectEachDeliveredOnce();

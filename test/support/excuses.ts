@@ -12,7 +12,6 @@ export const knownIssues = {
 	"broken page": "A version with one broken page",
 	"killed stop-first": "A killed deployment can leave",
 	"short keep-alive": "A POST gets 502 if the application closes",
-	"many held requests": "A thousand held requests",
 	"HTTP/2 during a reload": "A reload refuses some HTTP/2 streams",
 	"miscounted resets": "The number of resets",
 	"leader of two": "Removing the leader of two servers",

@@ -8,15 +8,10 @@ local connecting_max = 32
 -- This is the connect timeout. No rule runs if an attempt fails or its client leaves, so a place must expire.
 local connect_ms_max = 4000
 -- A request is handed back every second for as long as its instance does not listen. hold.ctmpl has the same figure.
-local outcome_ms_max = 2000
+local refusal_ms_max = 2000
 
 -- Each thread has its own copy of these. `places` maps a backend to the expiry times of its tickets.
 local places, last_ticket, places_max = {}, 0, nil
-
-local function is_recent(txn, name, now_ms)
-	local age_ms = now_ms - (txn:get_var(name) or 0)
-	return age_ms >= 0 and age_ms < outcome_ms_max
-end
 
 local function has_free_place(backend, now_ms)
 	places_max = places_max or math.max(2, connecting_max // core.get_info().Nbthread)
@@ -29,9 +24,10 @@ local function has_free_place(backend, now_ms)
 	return true
 end
 
--- Returns whether the backend is busy with requests that its instances do not accept yet.
+-- Returns whether the backend is busy with requests that none of its instances accepts yet.
 function release_gate.is_refusing(txn, backend, now_ms)
-	return is_recent(txn, "proc.refused_" .. backend, now_ms) and txn.f:be_conn() > connecting_max
+	local age_ms = now_ms - (txn:get_var("proc.refused_" .. backend) or 0)
+	return math.abs(age_ms) < refusal_ms_max and txn.f:be_conn() > connecting_max
 end
 
 function release_gate.is_open(txn, backend, now_ms)
@@ -49,18 +45,25 @@ function release_gate.enter(txn, backend, now_ms)
 	places[backend][last_ticket] = now_ms + connect_ms_max
 end
 
+-- Records that the current server has handed the request back, and returns how many different ones have done so.
+local function count_refusing_servers(txn)
+	local servers, server = txn:get_var("txn.refused_by") or "", "<" .. txn.f:srv_id() .. ">"
+	if not servers:find(server, 1, true) then servers = servers .. server end
+	txn:set_var("txn.refused_by", servers)
+
+	local _, count = servers:gsub("<", "")
+	return count
+end
+
 -- HAProxy calls this action when an attempt has connected, and again when its response begins.
 core.register_action("note_attempt", { "tcp-res" }, function(txn)
 	local backend, status = txn.f:be_name(), txn.f:status()
 	if places[backend] then places[backend][txn:get_var("txn.ticket")] = nil end
 	if not status then return end
 
-	-- A response shows that one replica listens, even if another one does not.
-	local now_ms = txn.f:date(0, "ms")
 	if status ~= 425 then
-		txn:set_var("proc.served_" .. backend, now_ms)
 		txn:unset_var("proc.refused_" .. backend)
-	elseif not is_recent(txn, "proc.served_" .. backend, now_ms) then
-		txn:set_var("proc.refused_" .. backend, now_ms)
+	elseif count_refusing_servers(txn) >= txn.f:nbsrv() then
+		txn:set_var("proc.refused_" .. backend, txn.f:date(0, "ms"))
 	end
 end)
