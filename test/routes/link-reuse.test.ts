@@ -203,15 +203,13 @@ test("neither open requests nor replicas that never listen hold back the request
 		else respond?.(request, response);
 	});
 	await route.next.listen();
-	m2.runUnseen("polls/polls-2", route.next, route.labels);
-	await m2.balancer.until(route.labels.route, 200);
-	await route.replace();
+	await m1.run("polls/polls-2", route.next, route.labels);
 	for (const name of ["polls-3", "polls-4"])
 		await m2.run(`polls/${name}`, await createApplication(name, []), route.labels);
 
 	// Nothing has responded, so only the hand-backs could close the gate.
-	const refusedAt = `get var proc.refused_${(await findServer("polls-2"))?.backend}`;
 	await expect.poll(() => polls.length, { timeout: 90_000 }).toBe(400);
+	const refusedAt = `get var proc.refused_${(await findServer("polls-2"))?.backend}`;
 	expect(await nodeHaproxyClient.ask({ path: join(m1.dir, "run/haproxy.sock") }, refusedAt, 10_000)).toMatch(
 		/not found/,
 	);
