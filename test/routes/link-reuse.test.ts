@@ -38,6 +38,12 @@ const findServer = async (name: string) => (await readCounters(m1)).find(({ serv
 /** Returns the number of requests that m1 has sent to an instance, and that are still open. */
 const countReleased = async (name: string) => (await findServer(name))?.open ?? 0;
 
+/** Reads the variable with which m1 keeps new requests back from the backend of an instance. */
+async function readRefusalTime(name: string): Promise<string> {
+	const command = `get var proc.refused_${(await findServer(name))?.backend}`;
+	return nodeHaproxyClient.ask({ path: join(m1.dir, "run/haproxy.sock") }, command, 10_000);
+}
+
 /** Returns the retries of all backends of a machine. */
 async function countRetries({ dir }: LinkedMachine = m1): Promise<number> {
 	const lines = await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, "show stat -1 2 -1 typed", 10_000);
@@ -209,13 +215,22 @@ test("neither open requests nor replicas that never listen hold back the request
 
 	// Nothing has responded, so only the hand-backs could close the gate.
 	await expect.poll(() => polls.length, { timeout: 90_000 }).toBe(400);
-	const refusedAt = `get var proc.refused_${(await findServer("polls-2"))?.backend}`;
-	expect(await nodeHaproxyClient.ask({ path: join(m1.dir, "run/haproxy.sock") }, refusedAt, 10_000)).toMatch(
-		/not found/,
-	);
+	expect(await readRefusalTime("polls-2")).toMatch(/not found/);
 	expect((await m1.balancer.ask(route.labels.route)).status).toBe(200);
 	for (const poll of polls) respond?.(...poll);
 	await route.expectEachDeliveredOnce();
+});
+
+test("an application's own 425 holds back no requests", async () => {
+	const { next, labels } = await vacateRoute("early");
+	const reply = m1.balancer.ask(labels.route);
+	await expect.poll(() => countOpen(m1)).toBe(1);
+
+	next.server.removeAllListeners("request").on("request", (_, response) => response.writeHead(425).end());
+	await next.listen();
+	await m1.run("early/early-2", next, labels);
+	expect((await reply).status).toBe(425);
+	expect(await readRefusalTime("early-2")).toMatch(/not found/);
 });
 
 test("a POST that a reused connection has handed back waits while its route has no instance", async () => {

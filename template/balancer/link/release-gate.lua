@@ -61,7 +61,9 @@ core.register_action("note_attempt", { "tcp-res" }, function(txn)
 	if places[backend] then places[backend][txn:get_var("txn.ticket")] = nil end
 	if not status then return end
 
-	if status ~= 425 then
+	-- A local application's own 425 is not masked yet.
+	local is_handed_back = status == 425 and txn.f:srv_name():find("%.link%-%x+%.%x+$")
+	if not is_handed_back then
 		txn:unset_var("proc.refused_" .. backend)
 	elseif count_refusing_servers(txn) >= txn.f:nbsrv() then
 		txn:set_var("proc.refused_" .. backend, txn.f:date(0, "ms"))
