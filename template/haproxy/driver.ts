@@ -225,7 +225,12 @@ export class Driver {
 
 	/** Records that the file on the disk needs no reload any more. */
 	applied(): void {
-		for (const connection of this.#connections) connection.awaitsProcess = false;
+		for (const connection of this.#connections) {
+			connection.awaitsProcess = false;
+			// A process whose reload is not checked counts as reloaded, so that it is repaired if it lacks something.
+			if (this.#observesReloads && !this.#mustLoad(connection) && connection.loaded) connection.follow(this.#disk);
+		}
+
 		this.#state.applied(this.#disk.file.text);
 		this.#repairError = undefined;
 		this.#clearMark();

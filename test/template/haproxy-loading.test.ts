@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { eventually, succeed } from "../support/programs.ts";
+import { eventually, succeed, whileRunning } from "../support/programs.ts";
 import { prepareExampleSite, readmeWords } from "./example-site.ts";
 
 // Tests which file HAProxy is known to have loaded, and the calls of `haproxyServers` that people write.
@@ -139,6 +139,40 @@ test("a block also serves the backends of a second file", async () => {
 	await site.serves(["a", "b"]);
 	expect(site.reloads()).toBe(1);
 	expect(site.output()).not.toMatch(/WARN|ERR/);
+});
+
+test("a second HAProxy that has missed a reload is reloaded only if it lacks a backend", async () => {
+	const site = await prepare(call("api"));
+	const [first, second] = [`${site.host}:9998`, `${site.host}:9999`];
+	site.edit("haproxy.ctmpl", (text) => text.replace("unix@haproxy.sock", first));
+	site.edit("tool.hcl", () => `haproxy { socket = ["${first}", "${second}"] config = "haproxy.cfg" }`);
+	const reloadSecond = `sed 's/:9998/:9999/; s/:8080/:8081/' haproxy.cfg >second.cfg
+haproxy -D -f second.cfg -p second.pid -sf $(cat second.pid) >second.log 2>&1`;
+	site.edit("bin/reload", (text) => `${text}[ ! -e skip ] || exec rm skip\n${reloadSecond}\n`);
+	const tool = site.start(["-config", "tool.hcl", "-watch-templates", ...readmeWords]);
+	await site.isReady(true);
+
+	const skipOnce = async (change: (text: string) => string) => {
+		site.edit("skip", () => "yes");
+		site.edit("haproxy.ctmpl", change);
+		await eventually("the skipped reload", () => site.read("skip") === "");
+	};
+	const secondServes = (id: string) =>
+		whileRunning([tool], `the second HAProxy serves ${id}`, async () => {
+			return (await fetch(`http://${site.host}:8081`, { method: "HEAD" })).headers.get("x-instance") === id;
+		});
+
+	await skipOnce((text) => text.replace("connect 2s", "connect 3s"));
+	await site.addInstance("b");
+	await secondServes("b");
+	await site.isReady(true);
+	expect(site.read("second.cfg")).toContain("connect 2s");
+
+	await skipOnce(
+		(text) => `${text.replace("default_backend site", "default_backend web")}backend web\n${call("web")}\n`,
+	);
+	await secondServes("w");
+	await site.isReady(true);
 });
 
 test("a dead HAProxy is not ready until it is back", async () => {
