@@ -143,6 +143,12 @@ describe("plan", () => {
 			expect(plan([{ ...started, initialWeight: 1 }], goal).weights).toEqual([]);
 		});
 
+		it("needs a reload for another weight if the agent check comes from default-server", () => {
+			const goal = { servers: [{ ...server, weight: 10 }], canAdd: false, checked: false, agentChecked: false };
+			expect(plan([has], goal).weights).toEqual(["a weight 10"]);
+			expect(plan([{ ...has, weight: 5, initialWeight: 10 }], goal).weights).toEqual([]);
+		});
+
 		it("leaves the weight to the agent", () => {
 			expect(commands([{ ...has, weight: 3 }], [server])).toEqual([]);
 			expect(commands([{ ...has, state: "drain" }], [server], ["a"])).toEqual([]);
