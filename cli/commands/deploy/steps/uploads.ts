@@ -7,7 +7,7 @@ import { listReadings, type Reading, readingKey, selectReadings } from "../plan/
 import type { NamedHost } from "./target.ts";
 
 const readingMs = 1_000;
-/** Ordinary requests that happen to be in progress can add this many bytes. */
+/** A request that is no upload has at most this many bytes. */
 const requestBytesMax = 4_096;
 
 /** Returns whether the unanswered requests of these instances gain bytes, although their number does not grow. */
@@ -22,12 +22,17 @@ export async function isUploading(
 		return {
 			bytes: readings.reduce((sum, { UploadedBytes = Number.NaN }) => sum + UploadedBytes, 0),
 			requests: readings.reduce((sum, { Counts }) => sum + countRequestsWithoutResponse(Counts), 0),
+			// The first count includes cancelled requests, and the second includes streams.
+			waiting: readings.reduce(
+				(sum, { Counts }) => sum + Math.min(countRequestsWithoutResponse(Counts), Counts.Open),
+				0,
+			),
 		};
 	};
 
 	// One comparison can be spoilt by an upload that ends, or by a request that begins.
 	let previous = await read();
-	for (let left = 3; left > 0 && previous.bytes > requestBytesMax; left--) {
+	for (let left = 3; left > 0 && previous.bytes > previous.waiting * requestBytesMax; left--) {
 		await pause(readingMs, clock, signal);
 		const current = await read();
 		if (current.requests <= previous.requests && current.bytes > previous.bytes + requestBytesMax) return true;
