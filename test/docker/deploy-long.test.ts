@@ -47,6 +47,38 @@ it.each([
 	["real", startReal],
 ])("the %s Docker keeps the contract for health checks and restarts", (_, start) => checkContract(start), timeoutMs);
 
+// This project comes first, because the routes of removed projects count as down for ten minutes.
+it(
+	"holds requests through a slow stop and start with open streams, and through the rollback of a hang",
+	async () => {
+		const shop = newProject("slow");
+		const fields = {
+			environment: { STOP_MS: "8000", START_MS: "20000" },
+			stop_grace_period: "20s",
+			volumes: [applicationMount, "/anonymous"],
+		};
+		shop.write({ web: shop.web("one", fields) });
+		await shop.deploy();
+		const crowd = await shop.visit(["127.0.0.1"], { kinds: ["post", "fresh"], perSecond: 5, patienceMs: 180_000 });
+		onTestFinished(async () => void (await crowd.stop()), timeoutMs);
+		const endStream = await openStream("slow.test");
+
+		shop.write({ web: shop.web("two", fields) });
+		const run = shop.start();
+		const readStatus = async () =>
+			(await outcome(...machine.command("docker", "exec", "disco", "disco", "status", "-format=json"))).stdout;
+		await whileRunning([run], "the status", async () => (await readStatus()).includes('"route-updating"'), 90_000);
+		expect(await run.exited, run.output()).toMatchObject({ code: 0 });
+		await endStream();
+
+		shop.write({ web: shop.web("hangs", fields) });
+		expect(await shop.failToDeploy("-timeout=40s")).toMatch(/fails its probe.*Rolled back.*No route is down/s);
+		expect((await crowd.stop()).failures).toEqual({});
+		expect(messages.filter((body) => body.includes("slow.test") && !body.includes("deployment of slow"))).toEqual([]);
+	},
+	timeoutMs,
+);
+
 it(
 	"rolls back each kind of bad version",
 	async () => {
@@ -128,38 +160,6 @@ it(
 		write("two");
 		expect(await shop.deploy()).toMatch(/stop first.*pre_stop of hook-web-1 exited with code 7/s);
 		expect(await shop.docker("exec", "hook-web-1", "cat", "/data/hook")).toBe("ran\n");
-	},
-	timeoutMs,
-);
-
-it(
-	"holds requests through a slow stop and start with open streams, and through the rollback of a hang",
-	async () => {
-		const shop = newProject("slow");
-		const fields = {
-			environment: { STOP_MS: "8000", START_MS: "20000" },
-			stop_grace_period: "20s",
-			volumes: [applicationMount, "/anonymous"],
-		};
-		shop.write({ web: shop.web("one", fields) });
-		await shop.deploy();
-		const crowd = await shop.visit(["127.0.0.1"], { kinds: ["post", "fresh"], perSecond: 5, patienceMs: 180_000 });
-		onTestFinished(async () => void (await crowd.stop()), timeoutMs);
-		const endStream = await openStream("slow.test");
-
-		shop.write({ web: shop.web("two", fields) });
-		const run = shop.start();
-		// The headline has only the two worst kinds of problems, and earlier tests have left theirs.
-		const readStatus = async () =>
-			(await outcome(...machine.command("docker", "exec", "disco", "disco", "status", "-format=json"))).stdout;
-		await whileRunning([run], "the status", async () => (await readStatus()).includes('"route-updating"'), 90_000);
-		expect(await run.exited, run.output()).toMatchObject({ code: 0 });
-		await endStream();
-
-		shop.write({ web: shop.web("hangs", fields) });
-		expect(await shop.failToDeploy("-timeout=40s")).toMatch(/fails its probe.*Rolled back.*No route is down/s);
-		expect((await crowd.stop()).failures).toEqual({});
-		expect(messages.filter((body) => body.includes("slow.test") && !body.includes("deployment of slow"))).toEqual([]);
 	},
 	timeoutMs,
 );
