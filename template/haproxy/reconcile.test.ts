@@ -143,10 +143,9 @@ describe("plan", () => {
 			expect(plan([{ ...started, initialWeight: 1 }], goal).weights).toEqual([]);
 		});
 
-		it("needs a reload for another weight if the agent check comes from default-server", () => {
+		it("sets the catalog's weight if only default-server has the agent check", () => {
 			const goal = { servers: [{ ...server, weight: 10 }], canAdd: false, checked: false, agentChecked: false };
-			expect(plan([has], goal).weights).toEqual(["a weight 10"]);
-			expect(plan([{ ...has, weight: 5, initialWeight: 10 }], goal).weights).toEqual([]);
+			expect(plan([has], goal)).toMatchObject({ steps: [{ kind: "weight", name: "a", weight: 10 }], weights: [] });
 		});
 
 		it("leaves the weight to the agent", () => {

@@ -175,12 +175,10 @@ function planChanges(
 
 	// Only servers that should be ready get here. A draining server keeps its weight, because raising it before the drain
 	// would send it requests, and afterwards it has no effect.
-	if (goal.agentChecked || current.agent !== "none") {
+	if (goal.agentChecked) {
 		// If the server was draining when the file was written, its initial weight is 0. Agents report a percentage of the
 		// initial weight, so the weight would stay 0 until a reload.
-		// With an agent check from `default-server`, the initial weight must be the instance's own.
-		const isBaseWrong = goal.agentChecked ? current.initialWeight === 0 : current.initialWeight !== weight;
-		if (weight > 0 && isBaseWrong) unsettableWeights.push(`${name} weight ${weight}`);
+		if (weight > 0 && current.initialWeight === 0) unsettableWeights.push(`${name} weight ${weight}`);
 	} else if (current.weight !== weight) {
 		const isWeightRejected = goal.staticWeights === true && weight !== 0 && weight !== current.initialWeight;
 		if (isWeightRejected) unsettableWeights.push(`${name} weight ${weight}`);
