@@ -165,9 +165,9 @@ export function testChanges(program: string, words: Parameters<typeof startDevAg
 
 		const socket = connect(balancer.httpPort, host);
 		socket.on("error", () => undefined).write("GET / HTTP/1.1\r\nHost: drained.example.com\r\n\r\n");
-		const stream = await eventually(
+		const backend = await eventually(
 			"a request waits",
-			async () => new RegExp(`^(0x\\w+): .*:${socket.localPort} .* be=route_`, "m").exec(await ask("show sess"))?.[1],
+			async () => new RegExp(`:${socket.localPort} .* be=(route_\\w+)`).exec(await ask("show sess"))?.[1],
 		);
 
 		await register(client, "late", site, { route: "http://late.example.com", route_header_x_late: "yes" });
@@ -176,8 +176,8 @@ export function testChanges(program: string, words: Parameters<typeof startDevAg
 			"the owner",
 			async () => (await client.kv.get("disco/routes/state/owners/late.example.com")).value,
 		);
-		// HAProxy 2.6 does not notice that the client of a held request has left.
-		await ask(`shutdown session ${stream}`);
+		// This ends the request with 503. HAProxy would not notice that its client has left.
+		await ask(`set server ${backend}/hold state maint`);
 		socket.destroy();
 
 		expect((await balancer.until("http://late.example.com/", "site")).headers["x-late"]).toBe("yes");
