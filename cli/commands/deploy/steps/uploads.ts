@@ -7,7 +7,7 @@ import { listReadings, type Reading, readingKey, selectReadings } from "../plan/
 import type { NamedHost } from "./target.ts";
 
 const readingMs = 1_000;
-/** A request that is no upload has at most this many bytes. */
+/** Requests up to this size do not count as uploads. */
 const requestBytesMax = 4_096;
 
 /** Returns whether the unanswered requests of these instances gain bytes, although their number does not grow. */
