@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type IncomingMessage, request } from "node:http";
+import { createServer, type IncomingMessage, request, type Server } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -50,6 +50,19 @@ async function countRetries({ dir }: LinkedMachine = m1): Promise<number> {
 	return [...lines.matchAll(/[.]wretr[.].*:(\d+)$/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
+/** Runs `steps` while a machine's HAProxy is frozen. */
+async function whileStopped({ dir }: LinkedMachine, steps: () => Promise<void>): Promise<void> {
+	const info = await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, "show info", 10_000);
+	const pid = Number(/^Pid: (\d+)/m.exec(info)?.[1]);
+
+	process.kill(pid, "SIGSTOP");
+	try {
+		await steps();
+	} finally {
+		process.kill(pid, "SIGCONT");
+	}
+}
+
 /** Returns an application for the crowd, which accepts connections after `listen`. It adds its POSTs to `orders`. */
 async function createApplication(name: string, orders: string[]) {
 	const server = createServer({ keepAliveTimeout: 120_000 }, (request, response) => {
@@ -64,6 +77,23 @@ async function createApplication(name: string, orders: string[]) {
 		Port,
 		server,
 		listen: () => once(server.listen({ port: Port, host, backlog: 4096 }), "listening"),
+	};
+}
+
+/** Makes an application treat POSTs as long polls, which get no response until `respond`. */
+function keepPostsOpen(server: Server) {
+	const [respond] = server.listeners("request");
+	const polls: unknown[][] = [];
+	server.removeAllListeners("request").on("request", (request, response) => {
+		if (request.method === "POST") polls.push([request, response]);
+		else respond?.(request, response);
+	});
+
+	return {
+		count: () => polls.length,
+		respond() {
+			for (const poll of polls) respond?.(...poll);
+		},
 	};
 }
 
@@ -166,16 +196,12 @@ test("few held requests begin a handshake while the other machine completes none
 	await route.send(600);
 	await route.next.listen();
 
-	const info = await nodeHaproxyClient.ask({ path: join(m2.dir, "run/haproxy.sock") }, "show info", 10_000);
-	const [pid, retriesBefore] = [Number(/^Pid: (\d+)/m.exec(info)?.[1]), await countRetries()];
-	process.kill(pid, "SIGSTOP");
-	try {
+	const retriesBefore = await countRetries();
+	await whileStopped(m2, async () => {
 		await route.replace();
 		await expect.poll(countRetries).toBeGreaterThan(retriesBefore);
 		expect(await countReleased("busy-2")).toBeLessThan(300);
-	} finally {
-		process.kill(pid, "SIGCONT");
-	}
+	});
 
 	await route.expectEachDeliveredOnce();
 });
@@ -202,22 +228,39 @@ test("neither open requests nor replicas that never listen hold back the request
 	const route = await vacateRoute("polls");
 	await route.send(400);
 
-	const [respond] = route.next.server.listeners("request");
-	const polls: unknown[][] = [];
-	route.next.server.removeAllListeners("request").on("request", (request, response) => {
-		if (request.method === "POST") polls.push([request, response]);
-		else respond?.(request, response);
-	});
+	const polls = keepPostsOpen(route.next.server);
 	await route.next.listen();
 	await m1.run("polls/polls-2", route.next, route.labels);
 	for (const name of ["polls-3", "polls-4"])
 		await m2.run(`polls/${name}`, await createApplication(name, []), route.labels);
 
 	// Nothing has responded, so only the hand-backs could close the gate.
-	await expect.poll(() => polls.length, { timeout: 90_000 }).toBe(400);
+	await expect.poll(polls.count, { timeout: 90_000 }).toBe(400);
 	expect(await readRefusalTime("polls-2")).toMatch(/not found/);
 	expect((await m1.balancer.ask(route.labels.route)).status).toBe(200);
-	for (const poll of polls) respond?.(...poll);
+	polls.respond();
+	await route.expectEachDeliveredOnce();
+});
+
+test("a replica that has left the rotation holds back no requests", async () => {
+	const route = await vacateRoute("left");
+	await route.send(1);
+
+	// A response would open the gate again.
+	const polls = keepPostsOpen(route.next.server);
+	await route.next.listen();
+
+	await whileStopped(m2, async () => {
+		await m2.run("left/left-2", await createApplication("absent", []), route.labels);
+		await expect.poll(() => countReleased("left-2")).toBe(1);
+		await m1.run("left/left-3", route.next, route.labels);
+		await m2.remove("left-2");
+		await expect.poll(async () => (await findServer("left-2"))?.inRotation === true).toBe(false);
+	});
+
+	await expect.poll(polls.count).toBe(1);
+	expect(await readRefusalTime("left-3")).toMatch(/not found/);
+	polls.respond();
 	await route.expectEachDeliveredOnce();
 });
 

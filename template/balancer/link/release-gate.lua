@@ -45,13 +45,23 @@ function release_gate.enter(txn, backend, now_ms)
 	places[backend][last_ticket] = now_ms + connect_ms_max
 end
 
--- Records that the current server has handed the request back, and returns how many different ones have done so.
+-- Returns false for a server that has been ejected or removed. The fetch raises an error for a deleted server, and
+-- returns true as 1 before HAProxy 3.1.
+local function is_up(txn, server)
+	local exists, result = pcall(txn.f.srv_is_up, txn.f, server)
+	return exists and (result == true or result == 1)
+end
+
+-- Records that the current server has handed the request back, and returns how many such servers are still up.
 local function count_refusing_servers(txn)
-	local servers, server = txn:get_var("txn.refused_by") or "", "<" .. txn.f:srv_id() .. ">"
-	if not servers:find(server, 1, true) then servers = servers .. server end
+	local servers, current = txn:get_var("txn.refused_by") or "", "<" .. txn.f:srv_name() .. ">"
+	if not servers:find(current, 1, true) then servers = servers .. current end
 	txn:set_var("txn.refused_by", servers)
 
-	local _, count = servers:gsub("<", "")
+	local count = 0
+	for server in servers:gmatch("<(.-)>") do
+		if is_up(txn, server) then count = count + 1 end
+	end
 	return count
 end
 
