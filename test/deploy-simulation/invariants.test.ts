@@ -581,6 +581,44 @@ test("a rollback refuses to undo an unfinished change of settings", async () => 
 	expect([(await world.deploy(wrong, { isRollback: true }))?.Outcome, world.versions()]).toEqual(["refused", [2]]);
 });
 
+const failedFixes: readonly Version[] = [
+	{ number: 2, behaviour: "crashes", setting: "changed" },
+	{ number: 3, behaviour: "crashes" },
+];
+
+test.each([{}, { restarts: true }, { hasUploads: true }, { hasUploads: true, restarts: true }])(
+	"a rollback gets past a release that had crashed before a failed fix: %j",
+	async (shape) => {
+		for (const fix of failedFixes) {
+			const world = await runningWorld(shape);
+			await world.deploy({ ...first, number: 2 });
+			for (const container of world.dockers[0]?.running("web") ?? []) {
+				Object.assign(container.image, { behaviour: "crashes" });
+				Object.assign(container, { status: shape.restarts ? "restarting" : "exited", exitCode: 1 });
+			}
+			await world.wait(20_000);
+			await world.deploy(fix);
+
+			// The first rollback may have to remove the fix.
+			for (let left = 2; left > 0 && !world.works(); left--)
+				await world.deploy(fix, { isRollback: true, services: ["web"] });
+			expect([world.versions(), world.works()], world.lines.join("\n")).toEqual([[1], true]);
+		}
+	},
+);
+
+test("a release that exits with an error when a lost command stops it is still the target", async () => {
+	const world = await runningWorld({ hasUploads: true });
+	const third = { ...first, number: 3 };
+	await world.deploy({ ...first, number: 2 });
+	await world.deploy(third, { interruption: { kind: "kill", afterMs: 30 } });
+	for (const container of world.dockers[0]?.running("web") ?? [])
+		Object.assign(container, { status: "exited", exitCode: 1 });
+
+	await world.deploy(third, { isRollback: true });
+	expect([world.versions(), world.works()]).toEqual([[2], true]);
+});
+
 test("the repetition of a lost command's rollback completes it", async () => {
 	for (const afterMs of [1_000, 5_000]) {
 		const world = await runningWorld({});

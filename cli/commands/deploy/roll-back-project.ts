@@ -3,6 +3,7 @@ import { warnIfNotRecorded } from "./deploy-project.ts";
 import { deployError } from "./errors.ts";
 import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
+import { hasCrashed } from "./plan/container.ts";
 import { keepsNewImage } from "./plan/keep-rule.ts";
 import type { Project, Service } from "./plan/project.ts";
 import {
@@ -75,7 +76,7 @@ async function chooseRelease(
 ): Promise<Release | undefined> {
 	const listPending = (services: readonly Service[]) =>
 		hosts
-			.flatMap(({ node, engine }) => services.map(({ name, image }) => ({ key: `${name}@${node}`, image, engine })))
+			.flatMap((host) => services.map(({ name, image }) => ({ key: `${name}@${host.node}`, name, image, host })))
 			.filter(({ key }) => key in journal.pending);
 
 	// Once a later run has finished, an unfinished service affects only the rollbacks that select it. None runs a job.
@@ -85,10 +86,17 @@ async function chooseRelease(
 	const release = releases[journal.rollbackIndex ?? 0];
 	if (release === undefined || differsFromRelease(current, release)) return release;
 
+	// A crashed release cannot finish any deployment, so it must not stay the target. After a killed command, an exit
+	// proves nothing, because many applications exit with an error when they are stopped.
+	for (const { name, host } of listPending(project.services.filter(({ isJob }) => !isJob))) {
+		if (journal.hasFailed && (await host.containers(name)).some(hasCrashed))
+			return releases.slice(releases.indexOf(release)).find((each) => differsFromRelease(current, each));
+	}
+
 	// The release still runs, so only an attempt to replace one of its images is left to undo.
-	for (const { key, image, engine } of listPending(project.services)) {
+	for (const { key, image, host } of listPending(project.services)) {
 		const released = release.Images[key];
-		if (released !== undefined && (await engine.image(image))?.Id !== released.Id) return release;
+		if (released !== undefined && (await host.engine.image(image))?.Id !== released.Id) return release;
 	}
 	throw deployError(
 		"the last deployment is unfinished, and the selected services still have the images of the last completed release. To abandon that deployment, restore your Compose and env files, and run disco deploy",

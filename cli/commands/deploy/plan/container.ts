@@ -81,6 +81,9 @@ export const isUnstarted = ({ State }: Container) => State.Status === "created";
 export const isStarting = (container: Container) =>
 	isRunning(container) && container.State.Health?.Status === "starting";
 export const hasCompleted = ({ State }: Container) => State.Status === "exited" && State.ExitCode === 0;
+/** The exit codes 137 and 143 do not count, because `docker stop` causes them. */
+export const hasCrashed = ({ State }: Container) =>
+	State.Status === "restarting" || (State.Status === "exited" && ![0, 137, 143].includes(State.ExitCode));
 /** Returns how long Docker waits after the stop signal before it kills the container. */
 export const stopGraceMs = ({ Config }: Container) => 1_000 * (Config.StopTimeout ?? 10);
 export const shortId = ({ Id }: Container) => Id.slice(0, 12);

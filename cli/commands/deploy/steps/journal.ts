@@ -36,6 +36,8 @@ export class Journal {
 	removing: readonly string[] = [];
 	/** The time at which the last deployment was rolled back; 0 if it was not. */
 	rolledBackMs = 0;
+	/** Whether the last command that reached its end has failed. */
+	hasFailed = false;
 	/** Set while the last run is unfinished: the position of the release that `disco rollback` then returns to. */
 	rollbackIndex: number | undefined;
 	readonly #agent: DeployAgent;
@@ -66,6 +68,7 @@ export class Journal {
 		this.rollbackIndex = RollbackIndex;
 		this.#pending = new Map(Object.entries(Pending));
 		this.rolledBackMs = lock.result?.Outcome === "rolled-back" ? Date.parse(lock.result.Time) : 0;
+		this.hasFailed = lock.result?.Outcome === "failed";
 
 		this.switches.clear();
 		this.healthy.clear();
