@@ -603,6 +603,7 @@ test.each([{}, { restarts: true }, { hasUploads: true }, { hasUploads: true, res
 			for (let left = 2; left > 0 && !world.works(); left--)
 				await world.deploy(fix, { isRollback: true, services: ["web"] });
 			expect([world.versions(), world.works()], world.lines.join("\n")).toEqual([[1], true]);
+			expect(world.lines.join("\n")).toContain("skipping the last completed release");
 		}
 	},
 );

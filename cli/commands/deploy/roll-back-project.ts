@@ -72,7 +72,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 async function chooseRelease(
 	releases: readonly Release[],
 	current: ReleasedImages,
-	{ project, hosts, journal }: Session,
+	{ project, hosts, journal, output }: Session,
 ): Promise<Release | undefined> {
 	const listPending = (services: readonly Service[]) =>
 		hosts
@@ -89,8 +89,12 @@ async function chooseRelease(
 	// A crashed release cannot finish any deployment, so it must not stay the target. After a killed command, an exit
 	// proves nothing, because many applications exit with an error when they are stopped.
 	for (const { name, host } of listPending(project.services.filter(({ isJob }) => !isJob))) {
-		if (journal.hasFailed && (await host.containers(name)).some(hasCrashed))
-			return releases.slice(releases.indexOf(release)).find((each) => differsFromRelease(current, each));
+		if (!journal.hasFailed || !(await host.containers(name)).some(hasCrashed)) continue;
+
+		output.warn(
+			`skipping the last completed release, because ${name} has crashed with its image; if changed settings are the cause, restore your Compose and env files, and run disco deploy`,
+		);
+		return releases.slice(releases.indexOf(release)).find((each) => differsFromRelease(current, each));
 	}
 
 	// The release still runs, so only an attempt to replace one of its images is left to undo.
