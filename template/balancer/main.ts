@@ -5,7 +5,7 @@ import { readEdgeStart } from "../../lib/process/edge-start.ts";
 import type { RoutesConfig, TemplateConfig } from "../config/index.ts";
 import type { FunctionContext } from "../functions/index.ts";
 import type { BalancerStatus } from "../report/status.ts";
-import type { Template } from "../runner/index.ts";
+import type { RunnerTemplate, Template } from "../runner/index.ts";
 import { BanKeeper } from "./bans/ban-keeper.ts";
 import type { BalancerDependencies, ComponentDependencies } from "./dependencies.ts";
 import { EdgeParent } from "./edge-parent.ts";
@@ -217,11 +217,21 @@ export class Balancer {
 	 * invalid partials.
 	 */
 	withPartialCheck<Unit extends { readonly members: readonly UnitMember[] }>(unit: Unit): Unit {
-		const members = unit.members.map(({ template, config }) => {
-			const isProxyFile = config.destination === this.#config.file && !this.#dependencies.passive;
-			return { template: isProxyFile ? this.#proxy.useTemplate(template) : template, config };
-		});
+		const members = unit.members.map(({ template, config }) => ({
+			template: this.#isProxyFile(config) ? this.#proxy.useTemplate(template) : template,
+			config,
+		}));
 		return { ...unit, members };
+	}
+
+	/** Returns the runner's template for these members. If it writes the proxy's file, the proxy observes its writes. */
+	withWriteCheck(template: RunnerTemplate, members: readonly UnitMember[]): RunnerTemplate {
+		const writesProxyFile = members.some(({ config }) => this.#isProxyFile(config));
+		return writesProxyFile ? { ...template, write: this.#proxy.useWrite(template.write) } : template;
+	}
+
+	#isProxyFile({ destination }: TemplateConfig): boolean {
+		return destination === this.#config.file && !this.#dependencies.passive;
 	}
 
 	/**

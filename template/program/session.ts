@@ -97,7 +97,8 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 
 	const unitDependencies = createUnitDependencies(dependencies, variablesFor, program, options.print);
 	const templates = loaded.units.map((unit) => {
-		const template = createRunnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
+		const plain = createRunnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
+		const template = balancer?.withWriteCheck(plain, unit.members) ?? plain;
 		return times?.withTiming(template, describeDestination(unit)) ?? template;
 	});
 

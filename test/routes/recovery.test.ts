@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { renameSync, writeFileSync } from "node:fs";
+import { copyFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { Agent, get } from "node:http";
 import { get as getSecurely, Agent as SecureAgent } from "node:https";
 import { join } from "node:path";
@@ -11,6 +11,7 @@ import { newPortProblem, parseBoundPorts } from "../../template/balancer/proxy/n
 import { listeningFailure } from "../../template/balancer/sources/listeners.ts";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
+import { eventually } from "../support/programs.ts";
 import { useSite } from "./site.ts";
 import { type Echo, newDir, register, startApplication } from "./support.ts";
 
@@ -100,6 +101,36 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 
 		await expect.poll(() => problem("web")).toBeUndefined();
 		expect(await problem("other")).toContain("another program");
+	});
+
+	test("a file that cannot be updated is not loaded, because other containers may have its addresses", async () => {
+		const { agent, balancer, shop } = site;
+		const [needed, file] = [join(site.dir, "data/bans.map"), join(site.dir, "data/run/haproxy.cfg")];
+		const problems = async () => (await balancer.status()).Balancer?.Problems;
+		const labels = { route: "http://full.example.com", route_compress: "true" };
+
+		renameSync(needed, `${needed}.away`);
+		await register(agent.client, "full", shop, labels);
+		await expect.poll(problems).toEqual([expect.stringContaining("rejected its new configuration")]);
+
+		// No temporary file can be named after this one. As on a nearly full disk, smaller files can still be written.
+		const unwritable = join(site.dir, "x".repeat(255));
+		copyFileSync(file, unwritable);
+		let weight = 1;
+		await eventually("a write fails", async () => {
+			// A write that has already begun replaces the link.
+			symlinkSync(unwritable, `${file}.link`);
+			renameSync(`${file}.link`, file);
+			await register(agent.client, "full", shop, { ...labels, route_weight: String((weight++ % 100) + 1) });
+			return balancer.output().includes(`cannot write ${file}`);
+		});
+
+		renameSync(`${needed}.away`, needed);
+		await expect.poll(problems).toEqual([expect.stringContaining(`cannot write ${file}`)]);
+
+		renameSync(unwritable, file);
+		await balancer.until("http://full.example.com/", "shop");
+		await expect.poll(problems).toEqual([]);
 	});
 
 	test("a refused reload is reported and retried without a new change, and the listeners stay open", async () => {

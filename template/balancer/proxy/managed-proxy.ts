@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { configRejectedError } from "../../../lib/haproxy/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
-import type { Template } from "../../runner/index.ts";
+import type { RunnerTemplate, Template } from "../../runner/index.ts";
 import { builtIns, builtInTemplate } from "./built-in.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";
@@ -63,6 +63,8 @@ export class ManagedProxy {
 	/** After a reload has waited and requested a new rendering, this returns false until that rendering has happened. */
 	#isRenderingFresh = () => true;
 	#reloadError: string | undefined;
+	/** Why the last rendering could not be written. */
+	#writeError: string | undefined;
 
 	constructor(config: RoutesConfig, dependencies: ProxyDependencies) {
 		this.#config = config;
@@ -83,6 +85,18 @@ export class ManagedProxy {
 	useTemplate(template: Template): Template {
 		this.#template = template;
 		return withRepair(template, (text) => this.publisher.fileWork.run(() => this.#partialCheck.repair(text)));
+	}
+
+	/** Wraps the function that writes the configuration file, to observe whether the file is up to date. */
+	useWrite(write: RunnerTemplate["write"]): RunnerTemplate["write"] {
+		return async (text) => {
+			const result = await write(text).catch((error: unknown) => {
+				this.#writeError = errorMessage(error);
+				throw error;
+			});
+			this.#writeError = undefined;
+			return result;
+		};
 	}
 
 	/** The template that is in use, which may be the user's own, and the built-in one for comparison. */
@@ -192,9 +206,14 @@ export class ManagedProxy {
 	}
 
 	/**
-	 * Reloads HAProxy, unless the file adds a port that is in use. Errors: `HAPROXY_REFUSED`, and those of the driver.
+	 * Reloads HAProxy, unless the file is outdated, or adds a port that is in use. Errors: `DESTINATION_UNWRITABLE`,
+	 * `HAPROXY_REFUSED`, and those of the driver.
 	 */
 	async #load(driver: RouteDriver): Promise<void> {
+		// Other containers may have the addresses of an outdated file's servers by now.
+		if (this.#writeError !== undefined)
+			throw new DiscoError("DESTINATION_UNWRITABLE", `not reloading HAProxy: ${this.#writeError}`);
+
 		const ports = parseBoundPorts(await this.files.readRendered());
 		const portProblem = await newPortProblem(ports, this.#loadedPorts, driver, this.#dependencies);
 		if (portProblem !== undefined) throw new DiscoError("HAPROXY_REFUSED", portProblem);
