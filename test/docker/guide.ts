@@ -35,7 +35,9 @@ mkdir -p ~/local
 # curl writes the body and the status separately, and half a line would count as a failure.
 watch_visits() { (set +x; while sleep 0.1; do echo "$(date +%T.%3N) $(visit 2>&1 | tr -d '\\n')"; done >>~/visits) & disown; }
 no_visit_failed() { test -s ~/visits; if grep -v ' 200$' ~/visits; then return 1; fi; }
-logs() { for _ in 1 2 3 4; do soon grep "$1" ~/env.log && return; done; tail -n 40 ~/env.log; return 1; }
+patiently() { for _ in 1 2 3 4; do soon "$@" && return; done; tail -n 40 ~/env.log; return 1; }
+# Restoring the previous file runs the migration again, which is a deployment too. So earlier lines do not count.
+web_is_deployed() { tac ~/env.log | sed '/started shop-web/q' | grep -a 'Deployed in'; }
 `;
 
 const database = postgres();
@@ -82,12 +84,12 @@ no_visit_failed
 
 { ${watch} } >~/env.log 2>&1
 ${badValue}
-logs 'Rolled back'
+patiently grep 'Rolled back' ~/env.log
 grep -a 'three letters' ~/env.log
 soon grep USD shop.env
 ${goodValue}
-logs 'Deployed in'
-shows 'version 2, prices in CHF' visit
+patiently prints 'version 2, prices in CHF' visit
+patiently web_is_deployed
 ${stop}
 no_visit_failed
 `;
