@@ -47,6 +47,19 @@ export const allSeries: readonly Series[] = [
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 const residentBytes = (pid: string) => 4_096 * Number(readFileSync(`/proc/${pid}/statm`, "utf8").split(" ")[1]);
 
+/**
+ * Lists a container's processes, without one run of its HEALTHCHECK. Process 1 begins to hold that run open after about
+ * a minute, which would look like growth. A second run counts, and so does any process that a run has left behind.
+ */
+async function listProcesses(container: Container) {
+	const table = await succeed("docker", ["top", `soak-${container}`, "-eo", "pid,ppid,args"]);
+	const rows = [...table.matchAll(/^(\d+)\s+(\d+)\s+(.*)$/gm)];
+	const processes = rows.map(([, pid = "", parent = "", command = ""]) => ({ pid, parent, command }));
+
+	const check = processes.find(({ command }) => command.includes("/health-check.sh "))?.pid;
+	return processes.filter(({ pid, parent }) => pid !== check && parent !== check);
+}
+
 /** Measures the programs of an installation. */
 export class Meter {
 	readonly #dir: string;
@@ -78,8 +91,7 @@ export class Meter {
 	}
 
 	async #count(container: Container): Promise<Reading["values"]> {
-		const table = await succeed("docker", ["top", `soak-${container}`, "-eo", "pid,args"]);
-		const processes = [...table.matchAll(/^(\d+)\s+(.*)$/gm)].map(([, pid = "", command = ""]) => ({ pid, command }));
+		const processes = await listProcesses(container);
 		// HAProxy has another root directory.
 		const root = `/proc/${processes.find(({ command }) => /^\S*node /.test(command))?.pid}/root`;
 		const files = ["data", "tmp", "run"].map((dir) => readdirSync(join(root, dir), { recursive: true }).length);
