@@ -30,8 +30,9 @@ start() {
 		setsid --fork unshare --net bash "$0" stop_after "$folder" "$DISCO_ENGINE_OWNER" </dev/null >"$folder/watcher.log" 2>&1
 	fi
 	# Docker waits for the disk several times for each container and layer, and nothing here has to survive a crash.
+	# Only stored files use memory. The size leaves room for a lane's images, because agents warn below 2 GiB.
 	mkdir -p "$folder/data"
-	mount -t tmpfs -o size=4g,mode=0710 disco-engine "$folder/data"
+	mount -t tmpfs -o size=8g,mode=0710 disco-engine "$folder/data"
 	local namespace="disco-engine-$index-$$"
 	ip netns add "$namespace"
 	printf '%s\n' "$namespace" >"$folder/netns"
