@@ -17,9 +17,11 @@ function leak(bytes) {
 	require("node:child_process").spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });
 }
 
-if (isMainThread && path !== undefined) {
-	delete process.env.SOAK_PROBE;
-	if (dir === undefined) delete process.env.NODE_OPTIONS;
+// The variables must stay, because an agent replaces its process to set the heap's options. It keeps its pid.
+process.env.SOAK_PROBE_PID ??= String(process.pid);
+const isProbed = dir !== undefined || process.env.SOAK_PROBE_PID === String(process.pid);
+
+if (isMainThread && path !== undefined && isProbed) {
 	const v8 = require("node:v8");
 	v8.setFlagsFromString("--expose-gc");
 	const collect = require("node:vm").runInNewContext("gc");
