@@ -1,6 +1,6 @@
 /**
  * Runs real agents under load and faults for the given time, and checks that they kept all their guarantees: `npm run
- * soak -- 30m [--docker] [--load SHARE] [--seed N] [--folder FOLDER]`. With `--docker`, containers run in a real engine
+ * soak -- 30m [--docker] [--load SHARE] [--seed N] [--dir DIRECTORY]`. With `--docker`, containers run in a real engine
  * instead of a simulated one. Needs root and a build.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -25,7 +25,7 @@ const forMs = parseDurationMs(positionals[0] ?? "3m", "the duration");
 const seed = Number(values.seed ?? Date.now() % 1_000_000);
 const load = Number(values.load);
 if (!Number.isInteger(seed) || !(load > 0)) {
-	console.error("usage: npm run soak -- [DURATION] [--docker] [--load SHARE] [--seed N] [--folder FOLDER]");
+	console.error("usage: npm run soak -- [DURATION] [--docker] [--load SHARE] [--seed N] [--dir DIRECTORY]");
 	process.exit(2);
 }
 if (!canSeparate) {
