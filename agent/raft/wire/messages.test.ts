@@ -200,3 +200,14 @@ it.each(["vote", "pre-vote"] as const)("marks the %s of a server that is catchin
 	expect(decodeResponse(kind, new Reader(bytes))).toEqual({ ...response, from: "a" });
 	expect(Buffer.from(bytes).includes("a/catching-up")).toBe(true);
 });
+
+it("a received entry does not keep the Buffer that it came in", () => {
+	const entry: Entry = { index: 1, term: 1, type: "command", data: Uint8Array.of(1, 2, 3) };
+	const from = { id: "a", address: "a:8300" };
+	const previous = { index: 0, term: 0 };
+	const sent: Request = { kind: "append", term: 1, from, previous, entries: [entry], commitIndex: 0 };
+
+	const { request } = decoded(Buffer.from(encodeRequest(sent)));
+	expect(request.kind === "append" && request.entries[0]?.data.buffer.byteLength).toBe(3);
+	expect(request).toEqual(sent);
+});

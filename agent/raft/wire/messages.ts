@@ -296,7 +296,9 @@ function fromWireLog({ Index: index, Term: term, Type, Data, Extensions }: WireL
 	if (Extensions !== null && Extensions.length > 0)
 		throw malformedMessage(`entry ${index} is a chunk of a larger entry (it has extensions), which disco never writes`);
 	if (type === "configuration") return { index, term, type, data: empty, configuration: decodeConfiguration(Data) };
-	return { index, term, type, data: Data?.slice() ?? empty };
+
+	// `Data` can be a Buffer, whose `slice` does not copy.
+	return { index, term, type, data: Data === null ? empty : new Uint8Array(Data) };
 }
 
 function buildHeader({ id, address }: Peer) {
