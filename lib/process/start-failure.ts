@@ -1,5 +1,6 @@
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { errorCode } from "../errors.ts";
 import type { Invocation } from "./command.ts";
 
 /** Linux reads only this many bytes of a script's first line when it looks for the interpreter. */
@@ -71,8 +72,9 @@ function candidatePaths(program: string, path: string | undefined): readonly str
 	return (path ?? defaultPath).split(delimiter).map((directory) => join(directory, program));
 }
 
+/** Returns whether a path is a file. A build or an upgrade can delete it between any two calls. */
 function isFile(path: string): boolean {
-	return existsSync(path) && statSync(path).isFile();
+	return existsSync(path) && statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
 function hasAccess(file: string, access: number): boolean {
@@ -84,13 +86,18 @@ function hasAccess(file: string, access: number): boolean {
 	}
 }
 
+/** Returns a file's first line, or an empty string if the file has just been deleted. */
 function readFirstLine(file: string): string {
 	const head = Buffer.alloc(firstLineBytes);
-	const descriptor = openSync(file, "r");
+	let descriptor: number | undefined;
 	try {
+		descriptor = openSync(file, "r");
 		return head.toString("utf8", 0, readSync(descriptor, head)).split("\n", 1)[0] ?? "";
+	} catch (error) {
+		if (errorCode(error) === "ENOENT") return "";
+		throw error;
 	} finally {
-		closeSync(descriptor);
+		if (descriptor !== undefined) closeSync(descriptor);
 	}
 }
 
