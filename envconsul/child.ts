@@ -88,6 +88,8 @@ function shellSearchPath(variables: Variables): string | undefined {
 /** Starts the main command. Errors: those of `startProgram`. */
 export async function startChild(options: StartOptions): Promise<Child> {
 	const { command, scope, clock } = options;
+	const name = commandInvocation(command).program;
+	const isFile = findStartProblem(name, shellSearchPath(options.variables)) === undefined;
 	const program = await startProgram(options);
 
 	const ended = program.exited.then(async (exit) => {
@@ -99,8 +101,6 @@ export async function startChild(options: StartOptions): Promise<Child> {
 		return exit;
 	});
 
-	const name = commandInvocation(command).program;
-	const isFile = findStartProblem(name, shellSearchPath(options.variables)) === undefined;
 	return { program, ended, fileName: isFile ? name : undefined };
 }
 

@@ -141,6 +141,7 @@ export function createSupervisor(
 		if (isCommand) return runToCompletion(exec);
 
 		const environment = variablesFor(exec.environment);
+		const isFile = findStartProblem(toInvocation(exec.command).program, environment["PATH"]) === undefined;
 		let program: SupervisedProgram;
 		try {
 			program = await startProgram(exec, environment);
@@ -150,7 +151,7 @@ export function createSupervisor(
 		}
 
 		child = program;
-		wasFile = findStartProblem(toInvocation(exec.command).program, environment["PATH"]) === undefined;
+		wasFile = isFile;
 		log.info(`${logEvents.programStarted} ${formatCommand(exec.command)}`);
 
 		const outcome = waitForExit(program, exec, environment["PATH"]).then((exit) =>
