@@ -40,10 +40,15 @@ export class Events {
 		await Promise.all(sites);
 	}
 
-	/** Replaces the container of a service by one with another name, address and port. */
+	/**
+	 * Replaces the container of a service by one with another name, address and port. It then waits for the instance's
+	 * chart, because the balancer adds charts only every few seconds, up to a limit. On a fast machine, they would
+	 * otherwise still be filling while growth is judged.
+	 */
 	async replace(serviceNumber: number): Promise<void> {
 		const service = `api${serviceNumber}`;
-		await this.#start(service, { SERVICE_ROUTE: `${service}.test` }, this.#running.get(service));
+		const { instance } = await this.#start(service, { SERVICE_ROUTE: `${service}.test` }, this.#running.get(service));
+		await eventually(`a chart of ${instance}`, () => this.#hasChart(service, instance), timeoutMs);
 	}
 
 	/** Adds a site with a certificate of the local CA, and removes it. Both HAProxy processes must reload for it. */
@@ -108,6 +113,15 @@ export class Events {
 	#stop(application: RunningApplication): void {
 		this.#installation.docker.remove(application.instance);
 		application.kill();
+	}
+
+	/** Visits a service first, because an instance without traffic gets no chart. */
+	async #hasChart(service: string, instance: string): Promise<boolean> {
+		await new Browser({ url: `https://${service}.test/`, address: "127.0.0.1" }, "fresh").visit(timeoutMs);
+
+		const { Balancers } = await this.#installation.client.consumers.traffic({ Services: [service], View: "history" });
+		const charts = Balancers.flatMap(({ Routes }) => Routes).flatMap(({ History }) => History?.Instances ?? []);
+		return charts.some(({ Name }) => Name.startsWith(`${instance}@`));
 	}
 
 	/** Fails unless the host has a certificate from Pebble. */
