@@ -10,6 +10,9 @@ if [ "$(id -u)" != 0 ]; then
 	exit 1
 fi
 
+# The owner's pid is not visible in the new namespace, so the engine's watcher would remove the engine as it starts.
+unset DISCO_ENGINE_OWNER
+
 # bash stays process 1, because Node would not reap the processes that Docker leaves behind.
 # shellcheck disable=SC2016
 exec unshare --net --mount --pid --fork --kill-child --mount-proc bash -ec '
