@@ -39,14 +39,22 @@ export function announcedState(
 	reports: readonly TemplateReport[],
 	includesDiffs: boolean,
 ): ReturnType<AnnouncedTool["state"]> {
-	const rendered = Templates.filter(({ State }) => State === "rendered").length;
 	const files = Templates.slice(0, filesMax);
 	return {
 		Ready,
-		Summary: Balancer?.Problems[0] ?? HaproxyProblem ?? `Templates up to date: ${rendered} of ${Templates.length}`,
+		Summary: Balancer?.Problems[0] ?? HaproxyProblem ?? summarizeTemplates(Templates, reports),
 		Files: files.map((template, position) => toToolFile(template, reports[position], includesDiffs)),
 		...(Balancer && { Routes: Balancer.Routes, Problems: Balancer.Causes }),
 	};
+}
+
+/** Counts the current templates, and names the first one whose command has failed, without the command's output. */
+function summarizeTemplates(templates: readonly TemplateStatus[], reports: readonly TemplateReport[]): string {
+	const rendered = templates.filter(({ State }) => State === "rendered").length;
+	const count = `Templates up to date: ${rendered} of ${templates.length}`;
+
+	const failed = templates.find(({ State }, at) => State === "failed" && reports[at]?.error?.code === "COMMAND_FAILED");
+	return failed === undefined ? count : `${count}; a command for ${failed.Destination} has failed`;
 }
 
 function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, includesDiffs: boolean): ToolFile {
