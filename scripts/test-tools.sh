@@ -7,7 +7,7 @@
 #   dockerd-newest    Docker 29, built from its Go module, with containerd and buildx of Debian's next release
 #   compose-newest    Compose 5.8, built from its Go module, and the current docker from conda-forge
 #   peers             consul 1.14.4, serf, consul-template, pebble-newest: built with Go from the Go module proxy
-#   from conda-forge  Vault, Nomad, Traefik, Gitea, oauth2-proxy and Compose 2.40 (needs micromamba)
+#   from conda-forge  Vault, Nomad, Traefik, Gitea, oauth2-proxy, nginx-newest and Compose 2.40 (needs micromamba)
 #   debian            a clean Debian with systemd, in which the Debian package is tested
 #   images            the files of the base images, with the Node of the packages, which is also node-shipped
 #   disco-0.2.0.deb   the released package, from which that test upgrades
@@ -342,12 +342,12 @@ fill_npm_cache() (
 	cd "$(dirname "$0")/.." && node scripts/docker-npm-cache.mjs "$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")"
 )
 
-# from_conda NAME=VERSION [LINK]: installs a conda-forge package into its own directory, and links its program. LINK
-# ends with the program's name.
+# from_conda NAME=VERSION [LINK [PROGRAM]]: installs a conda-forge package into its own directory, and links its program.
+# PROGRAM is its path in the package (default: the last part of LINK, in bin).
 from_conda() {
 	local package=$1 link=${2:-$bin/${1%=*}} folder=$tools/conda/${1/=/-}
-	local program=${link##*/}
-	if [ ! -x "$folder/bin/$program" ]; then
+	local program=${3:-bin/${link##*/}}
+	if [ ! -x "$folder/$program" ]; then
 		if ! command -v micromamba >/dev/null; then
 			say "$package is installed with micromamba, which is missing; install it and run this script again"
 			return 1
@@ -361,7 +361,7 @@ from_conda() {
 	fi
 
 	mkdir -p "$(dirname "$link")"
-	ln -sfn "$folder/bin/$program" "$link"
+	ln -sfn "$folder/$program" "$link"
 }
 
 install_packages
@@ -392,6 +392,7 @@ from_conda nomad=1.11.3 || say "nomad could not be installed"
 from_conda gitea=1.25.5 || say "gitea could not be installed"
 from_conda oauth2-proxy=7.15.1 || say "oauth2-proxy could not be installed"
 from_conda traefik=3.7.1 || say "traefik could not be installed"
+from_conda nginx=1.31.1 "$bin/nginx-newest" sbin/nginx || say "the newest nginx could not be installed"
 from_conda docker-compose=2.40.1 || say "Compose 2.40 could not be installed"
 from_conda docker-cli=29.5.2 "$clients/docker" || say "Docker's client could not be installed"
 
@@ -449,6 +450,7 @@ version openssl openssl version
 version age age --version
 version etcd etcd --version
 version nginx nginx -v
+version nginx-newest nginx-newest -v
 version dnsmasq dnsmasq --version
 version unbound unbound -V
 version named named -v

@@ -1,4 +1,6 @@
 # disco-template -config nginx.hcl
+# Only for instances with fixed addresses, because nginx starts from the old file after a reboot. This command also
+# succeeds if nginx cannot open a new port. The units in systemd/ have neither fault (docs/recipes/run-permanently.md).
 # If nginx refuses the new file, the old one stays. If the site does not answer after the reload, the old file returns.
 template {
 	source      = "nginx.ctmpl"

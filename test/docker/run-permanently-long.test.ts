@@ -1,9 +1,10 @@
-import { copyFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { copyFileSync, realpathSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed } from "vitest";
 import { findPageCommand, readBlocks } from "../documents/pages.ts";
+import { isExploring } from "../support/long.ts";
 import { succeed } from "../support/programs.ts";
-import { toolsDir } from "../support/tools.ts";
+import { programPath, toolsDir } from "../support/tools.ts";
 import { SystemdMachine } from "./systemd-machine.ts";
 
 // Follows docs/recipes/run-permanently.md. Each test continues with the machine of the previous one.
@@ -14,8 +15,17 @@ const machine = new SystemdMachine();
 
 const ask = "curl -fsS -m 5 http://api.localhost:8080/";
 const askFlask = "curl -fsS http://127.0.0.1:5000/api/hello";
-const journal = "journalctl -b -u disco-haproxy-template -u disco-haproxy";
 const refused = /Failed to connect/;
+
+const journalOf = (proxy: Proxy) => `journalctl -b -u disco-${proxy}-template -u disco-${proxy}`;
+
+type Proxy = "haproxy" | "nginx";
+const proxies = [
+	{ proxy: "haproxy", imageUser: "99" },
+	{ proxy: "nginx", imageUser: "101" },
+] as const;
+/** How often each kind of restart is tried. */
+const rounds = isExploring ? 5 : 1;
 
 /** The host names with which the two containers respond. */
 let api = "";
@@ -28,11 +38,18 @@ function block(heading: string, at = 0): string {
 }
 
 const follow = (heading: string, at = 0) => machine.run(block(heading, at));
+const blockFor = (proxy: Proxy, heading: string, at = 0) =>
+	`${block("Choose the proxy").replace("=haproxy", `=${proxy}`)}\n${block(heading, at)}`;
 const addressOf = (name: string) => machine.run(`docker inspect -f '{{.NetworkSettings.IPAddress}}' ${name}`);
 
 async function reboot(): Promise<void> {
 	await machine.cutPower();
 	await machine.boot();
+}
+
+async function crashDocker(): Promise<void> {
+	await machine.run("systemctl reset-failed docker; systemctl kill --kill-who=main -s KILL docker");
+	await machine.shows("docker inspect -f '{{.State.Status}}' api other", "exited\nexited");
 }
 
 /**
@@ -62,26 +79,38 @@ async function expectListener(port: number, user: string): Promise<void> {
 	expect(await machine.run(`ps -o user= -p ${sockets.match(/(?<=pid=)\d+/g)?.join()} | sort -u`)).toBe(user);
 }
 
-async function expectInstanceWithoutReload(): Promise<void> {
+/** Adds and removes a container, for which only nginx needs new processes. */
+async function expectInstance(proxy: Proxy): Promise<void> {
 	const listener = "ss -Hltnp sport = 8080 | grep -o 'pid=[0-9]*' | sort -V | tail -n 1";
 	const before = await machine.run(listener);
 
 	await machine.run("docker run -d --name second -h second -e SERVICE_5000_NAME=api disco-demo-api");
 	await machine.shows(ask, "second");
 	await machine.run("docker stop second; docker rm second");
-	expect(await machine.run(listener)).toBe(before);
+	expect((await machine.run(listener)) === before).toBe(proxy === "haproxy");
 }
 
-/** Makes an edit that HAProxy rejects, and then replaces it with the template's line for HTTPS. */
-async function expectEdits(setup: { dir: string; user: string; apply: string; log: string }): Promise<void> {
+/** Makes an edit that the proxy rejects, and then replaces it with the template's lines for HTTPS. */
+async function expectEdits(proxy: Proxy, setup: { dir: string; user: string; apply: string; log: string }) {
 	const { dir, user, apply, log } = setup;
-	await machine.run(`echo nonsense >>${dir}/haproxy.ctmpl\n${apply}`);
-	await machine.shows(log, "unknown keyword 'nonsense'");
+	const template = `${dir}/${proxy}.ctmpl`;
+	await machine.run(`sed -i '1i nonsense;' ${template}\n${apply}`);
+	await machine.shows(log, proxy === "haproxy" ? "unknown keyword 'nonsense;'" : 'unknown directive "nonsense"');
 	expect(await machine.run(ask)).toContain(api);
 
 	await machine.run(`install -o ${user} -m 400 site.pem ${dir}
-		sed -i '/^nonsense/d; s/# bind/bind/' ${dir}/haproxy.ctmpl\n${apply}`);
+		sed -i -E '/^nonsense/d; s/# (bind|listen|ssl_)/\\1/' ${template}\n${apply}`);
 	await machine.shows("curl -fsSk https://api.localhost:8443/", api);
+}
+
+/** Creates a stand-in for nginx's official image, with Debian 13, conda-forge's nginx and the user 101. */
+async function importNginxImage(): Promise<void> {
+	const program = realpathSync(programPath("nginx-newest"));
+	const [archive, root] = [machine.path("/root/nginx.tar"), join(toolsDir, "images/node")];
+	const libraries = ["-C", dirname(dirname(program)), "--transform=s,^,usr/local/,S", "sbin/nginx", "lib"];
+	await succeed("tar", ["-cf", archive, "-C", root, "--exclude=./usr/local/bin/node", "."]);
+	await succeed("tar", ["-rf", archive, ...libraries]);
+	await machine.run("docker import -c 'STOPSIGNAL SIGQUIT' nginx.tar nginx:1.30-trixie; rm nginx.tar");
 }
 
 beforeAll(async () => {
@@ -93,73 +122,85 @@ beforeAll(async () => {
 	await succeed("openssl", ["req", "-x509", "-nodes", "-subj", "/CN=api.localhost", "-keyout", pem, "-out", pem]);
 
 	await machine.run("systemctl enable --now docker haproxy; docker load -i images.tar");
+	await importNginxImage();
 	for (const beginning of ["docker run -d", "docker run --rm", "disco login"])
 		await machine.run(findPageCommand("README.md", beginning));
 
 	api = (await follow("The container")).slice(0, 12);
 	other = (await machine.run("docker run -d --name other --restart unless-stopped disco-demo-api")).slice(0, 12);
-	await follow("A token for disco-template");
+	for (const { proxy } of proxies) await machine.run(blockFor(proxy, "A token for disco-template"));
 });
 beforeEach(() =>
 	onTestFailed(async () =>
-		console.error(await machine.run("journalctl -n 60; docker logs haproxy-haproxy-1 2>&1 || true")),
+		console.error(
+			await machine.run("journalctl -n 60; docker ps -aq -f name=compose | xargs -rn1 docker logs -n 40 2>&1"),
+		),
 	),
 );
 afterAll(() => machine.remove());
 
-describe("with systemd", () => {
-	it("HAProxy and Flask run without root, and follow changes", async () => {
-		expect(await follow("HAProxy with systemd")).toContain(api);
-		expect(await follow("The program")).toContain("Hello");
-		await expectListener(8080, "haproxy");
-		await expectListener(5000, await machine.run("systemctl show -P UID api"));
-		expect(await machine.run("stat -c '%U %a' /etc/disco/*.token")).toBe("root 600\nroot 600");
+it("Flask runs without root, and follows changes", async () => {
+	expect(await follow("The program")).toContain("Hello");
+	await expectListener(5000, await machine.run("systemctl show -P UID api"));
+	expect(await machine.run("stat -c '%U %a' /etc/disco/*.token | sort -u")).toBe("root 600");
 
-		await expectInstanceWithoutReload();
-		await machine.run("disco kv put service/api/prod/GREETING Welcome");
-		await machine.shows(askFlask, "Welcome");
-		expect(await machine.run("journalctl -u disco-haproxy-template")).not.toMatch(/\[(WARN|ERR\w*)\]/);
+	await machine.run("disco kv put service/api/prod/GREETING Welcome");
+	await machine.shows(askFlask, "Welcome");
+});
+
+describe.each(proxies)("$proxy with systemd", ({ proxy }) => {
+	const heading = "The proxy with systemd";
+	const [unit, dir, journal] = [`disco-${proxy}`, `/etc/disco/${proxy}`, journalOf(proxy)];
+	const template = `${dir}/${proxy}.ctmpl`;
+	const apply = blockFor(proxy, heading, 1);
+
+	it("runs without root, and follows changes", async () => {
+		expect(await machine.run(blockFor(proxy, heading))).toContain(api);
+		await expectListener(8080, proxy);
+
+		await expectInstance(proxy);
+		expect(await machine.run(`journalctl -u ${unit}-template`)).not.toMatch(/\[(WARN|ERR\w*)\]/);
+		await machine.shows("disco status");
 	});
 
 	it("edits are checked and applied, including a port below 1024", async () => {
-		const apply = block("HAProxy with systemd", 1);
-		await expectEdits({ dir: "/etc/disco/haproxy", user: "haproxy", apply, log: journal });
+		await expectEdits(proxy, { dir, user: proxy, apply, log: journal });
 
-		await machine.run(`sed -i s/:8443/:444/ /etc/disco/haproxy/haproxy.ctmpl\n${apply}`);
+		await machine.run(`sed -i s/:8443/:444/ ${template}\n${apply}`);
 		await machine.shows("curl -fsSk https://api.localhost:444/", api);
 	});
 
-	it("HAProxy keeps serving after an edit with a port that is in use, and takes the corrected one", async () => {
-		const apply = block("HAProxy with systemd", 1);
-		await machine.run(`sed -i s/:444/:5000/ /etc/disco/haproxy/haproxy.ctmpl\n${apply}`);
+	it("keeps serving after an edit with a port that is in use, and takes the corrected one", async () => {
+		await machine.run(`sed -i s/:444/:5000/ ${template}\n${apply}`);
 		await machine.shows(journal, "Address already in use");
 		await machine.shows(ask, api);
 
-		await machine.run(`sed -i s/:5000/:8443/ /etc/disco/haproxy/haproxy.ctmpl\n${apply}`);
+		await machine.run(`sed -i s/:5000/:8443/ ${template}\n${apply}`);
 		await machine.shows("curl -fsSk https://api.localhost:8443/", api);
 	});
 
-	it("HAProxy outlives disco-template, and returns after a crash without the agent", async () => {
-		const mainPid = "systemctl show -P MainPID disco-haproxy";
+	it("outlives disco-template, and returns after a crash without the agent", async () => {
+		const mainPid = `systemctl show -P MainPID ${unit}`;
 		const before = await machine.run(mainPid);
-		await machine.run(`systemctl kill -s KILL disco-haproxy-template; ${ask}`);
+		await machine.run(`systemctl kill -s KILL ${unit}-template; ${ask}`);
 		await machine.run(`disco services register -name web -address ${await addressOf("other")} -port 5000`);
 		await machine.shows("curl -fsS http://web.localhost:8080/", other);
 		expect(await machine.run(mainPid)).toBe(before);
 
-		await machine.run("docker stop disco; systemctl kill -s KILL disco-haproxy");
-		await machine.shows(ask, api);
+		await machine.run(`docker stop disco; systemctl kill --kill-who=main -s KILL ${unit}`);
+		await machine.shows(`test "$(${mainPid})" != ${before}; ${ask}`, api);
 		await machine.run("docker start disco");
 	});
 
-	it("the servers follow the catalog after a restart with a broken template", async () => {
-		const template = "/etc/disco/haproxy/haproxy.ctmpl";
-		await machine.run(`sed -i '1i {{ env }}' ${template}; systemctl restart disco-haproxy-template`);
-		await machine.shows(journal, "wrong number of args");
-		await machine.shows(`disco services register -name web -address ${await addressOf("api")} -port 5000`);
-		await machine.shows("curl -fsS http://web.localhost:8080/", api);
-		await machine.run(`sed -i 1d ${template}; systemctl reload disco-haproxy-template`);
-	});
+	if (proxy === "haproxy") {
+		it("the servers follow the catalog after a restart with a broken template", async () => {
+			await machine.run(`sed -i '1i {{ env }}' ${template}; systemctl restart ${unit}-template`);
+			await machine.shows(journal, "wrong number of args");
+			await machine.shows(`disco services register -name web -address ${await addressOf("api")} -port 5000`);
+			await machine.shows("curl -fsS http://web.localhost:8080/", api);
+			await machine.run(`sed -i 1d ${template}; systemctl reload ${unit}-template`);
+		});
+	}
 
 	it("everything returns after a power cut", async () => {
 		await reboot();
@@ -168,74 +209,92 @@ describe("with systemd", () => {
 	});
 
 	it.each([
-		["a reboot", reboot],
-		["a restart of Docker", () => machine.run("systemctl restart docker")],
-		["a stop of Docker", () => machine.run("systemctl stop docker; systemctl start docker")],
-		[
-			"a crash of Docker",
-			async () => {
-				await machine.run("systemctl reset-failed docker; systemctl kill --kill-who=main -s KILL docker");
-				await machine.shows("docker inspect -f '{{.State.Status}}' api other", "exited\nexited");
-			},
-		],
-	])("no request reaches the wrong container after %s", async (_name, restart) => {
-		await swapAddresses(restart);
-		await machine.run("systemctl start disco-haproxy");
-		await expectWaitForAgent();
+		["a reboot", rounds, reboot],
+		["a restart of Docker", 1, () => machine.run("systemctl restart docker")],
+		["a stop of Docker", 1, () => machine.run("systemctl stop docker; systemctl start docker")],
+		["a crash of Docker", rounds, crashDocker],
+	])("no request reaches the wrong container after %s", async (_name, times, restart) => {
+		for (let round = 0; round < times; round++) {
+			await swapAddresses(restart);
+			await machine.run(`systemctl start ${unit}`);
+			await expectWaitForAgent();
+		}
 	});
 
-	it("the units stop without a failure", async () => {
-		await follow("HAProxy with systemd", 2);
-		expect(
-			await machine.run("systemctl stop api; systemctl list-units --failed --no-legend api.service 'disco-*'"),
-		).toBe("");
+	it("the units stop without a failure, and start again", async () => {
+		await machine.run(blockFor(proxy, heading, 2));
+		expect(await machine.run("systemctl list-units --failed --no-legend 'disco-*'")).toBe("");
 		await expect(machine.run(ask)).rejects.toThrow(refused);
+
+		await machine.run(`systemctl start ${unit}-template`);
+		await machine.shows(ask, api);
+		await machine.run(blockFor(proxy, heading, 2));
 	});
 });
 
-describe("with Compose", () => {
-	const log = "cd haproxy; docker compose logs 2>&1";
+it("Flask's unit stops without a failure", async () => {
+	expect(await machine.run("systemctl stop api; systemctl list-units --failed --no-legend api.service")).toBe("");
+});
 
-	it("HAProxy runs without root, and follows changes and edits", async () => {
-		expect(await follow("HAProxy with Compose")).toContain(api);
-		await expectListener(8080, "99");
-		await expectInstanceWithoutReload();
-		await expectEdits({ dir: "haproxy/config", user: "99", apply: "", log });
+describe.each(proxies)("$proxy with Compose", ({ proxy, imageUser }) => {
+	const [project, container] = [`${proxy}-compose`, `${proxy}-compose-${proxy}-1`];
+	const log = `cd ${project}; docker compose logs 2>&1`;
+
+	it("runs without root, and follows changes and edits", async () => {
+		expect(await machine.run(blockFor(proxy, "The proxy with Compose"))).toContain(api);
+		await expectListener(8080, await machine.run(`id -nu ${imageUser} 2>/dev/null || echo ${imageUser}`));
+		await expectInstance(proxy);
+		await expectEdits(proxy, { dir: `${project}/config`, user: imageUser, apply: "", log });
+		await machine.shows("disco status");
 	});
 
-	it("HAProxy returns after a crash", async () => {
-		const init = await machine.run("docker inspect -f '{{.State.Pid}}' haproxy-haproxy-1");
-		await machine.run(`kill -KILL $(pgrep --ns ${init} --nslist pid --oldest -x haproxy)`);
-		await machine.shows("docker inspect -f '{{.RestartCount}}' haproxy-haproxy-1", "1");
+	it("returns after a crash", async () => {
+		const init = await machine.run(`docker inspect -f '{{.State.Pid}}' ${container}`);
+		await machine.run(`kill -KILL $(pgrep --ns ${init} --nslist pid --oldest -x ${proxy})`);
+		await machine.shows(`docker inspect -f '{{.RestartCount}}' ${container}`, "1");
 		await machine.shows(ask, api);
 	});
 
-	it("no request reaches the wrong container after a reboot", async () => {
-		await swapAddresses(reboot);
-		await machine.shows("docker exec haproxy-haproxy-1 test ! -e haproxy.cfg");
-		await expectWaitForAgent();
+	it.each([
+		["a reboot", reboot],
+		["a crash of Docker", crashDocker],
+	])("no request reaches the wrong container after %s", async (_name, restart) => {
+		for (let round = 0; round < rounds; round++) {
+			await swapAddresses(restart);
+			await machine.shows(`docker exec ${container} sh -c 'test -z "$(ls)"'`);
+			await expectWaitForAgent();
+		}
 	});
 
 	it("a request in progress survives the stop", async () => {
-		const response = await machine.run(`cd haproxy
+		const response = await machine.run(`cd ${project}
 			${ask}slow?seconds=3 -N -m 60 | { read -r; docker compose down </dev/null; cat; }`);
 		expect(response).toContain("30/30");
 	});
 });
 
 describe("with the distribution's units", () => {
-	it("the manual's nginx does not reach the wrong container after a reboot", async () => {
-		const nginx = "Keep nginx's config up to date with your containers";
-		const service = "Run disco-template as a systemd service";
-		const text = (languages: string, heading: string) => readBlocks(templatesPage, languages, heading).join("");
-		writeFileSync(machine.path("/root/site.hcl"), text("hcl", nginx));
-		writeFileSync(machine.path("/etc/systemd/system/site-template.service"), text("ini", service));
-		await machine.run(`systemctl enable --now nginx\n${text("sh|bash", nginx)}${text("bash", service)}`);
+	it("an included file works until containers swap addresses, and the move to the shipped units fixes that", async () => {
+		const server = (pass: string) => `server { listen 127.0.0.1:8081; location / { ${pass} } }`;
+		const upstream = 'upstream api { {{ range service "api" }}server {{ .Address }}:{{ .Port }};{{ end }} }';
+		const paths = 'source = "/etc/disco/site.ctmpl" destination = "/etc/nginx/conf.d/api.conf"';
+		writeFileSync(machine.path("/etc/disco/site.ctmpl"), `${upstream}\n${server("proxy_pass http://api;")}`);
+		writeFileSync(machine.path("/etc/disco/site.hcl"), `template { ${paths} command = "nginx -s reload" }`);
+
+		const text = (language: string) => readBlocks(templatesPage, language, "Run disco-template as a systemd service");
+		writeFileSync(machine.path("/etc/systemd/system/site-template.service"), text("ini").join(""));
+		await machine.run(`systemctl enable --now nginx\n${text("bash").join("")}`);
 
 		const askNginx = "curl -fsS -m 5 http://127.0.0.1:8081/";
 		await machine.shows(askNginx, api);
-		await swapAddresses(reboot);
+		await swapAddresses(crashDocker);
+		await machine.shows(askNginx, other);
+
+		const moved = server("set $service api; proxy_pass http://$service;");
+		await machine.run(`sed -i '/# Add your own servers/a ${moved}' /etc/disco/nginx/nginx.ctmpl`);
+		await follow("Move from `nginx.service`");
 		await expectWaitForAgent(askNginx);
+		await machine.run(blockFor("nginx", "The proxy with systemd", 2));
 	});
 
 	it("haproxy.hcl works until containers swap addresses, and the move to the shipped units fixes that", async () => {
@@ -243,7 +302,7 @@ describe("with the distribution's units", () => {
 			cp /usr/local/lib/disco/examples/haproxy/haproxy.hcl /etc/disco/site.hcl
 			printf '%s\\n' [Service] WorkingDirectory=/etc/disco Environment=HAPROXY_SOCKET_DIR=/run/haproxy \
 				>>/etc/systemd/system/site-template.service
-			systemctl daemon-reload; systemctl restart site-template`);
+			systemctl daemon-reload; systemctl enable --now site-template`);
 		await machine.shows(ask, api);
 		await swapAddresses(reboot);
 		await machine.shows(ask, other);

@@ -36,6 +36,7 @@ const haproxy = {
 		expect(new Set(names).size).toBe(names.length);
 	},
 };
+const nginx = { accept: accepts("nginx", "-t", "-q", "-c"), serves: "server 10.9.9.9:80 max_fails=0;" };
 
 /** Checks that the values of app/texts/NAME arrive unchanged, apart from those in `except`. */
 function expectTexts(read: (name: string) => unknown, except: readonly string[] = []): void {
@@ -48,7 +49,8 @@ const checks: Readonly<Record<string, Check>> = {
 	"haproxy/haproxy.hbs": { ...haproxy, serves: "server good 10.9.9.9:80" },
 	"blue-green/haproxy.ctmpl": { ...haproxy, serves: "server good-web 10.9.9.9:87 weight 100" },
 	"etcd/haproxy.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
-	"nginx/nginx.ctmpl": { accept: accepts("nginx", "-t", "-q", "-c"), serves: "server 10.9.9.9:80;" },
+	"nginx/nginx.ctmpl": nginx,
+	"nginx/nginx.hbs": nginx,
 	"layer4/nft.ctmpl": {
 		accept: accepts("unshare", "-n", "nft", "-c", "-f"),
 		serves: "10.9.9.9 . 80",

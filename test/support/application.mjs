@@ -92,7 +92,8 @@ function identityHeaders({ identity }) {
 function respond(site, request, response) {
 	const { deliveries, responseMs = 0, closesConnections } = site.settings;
 	const order = request.headers["x-order"];
-	if (deliveries !== undefined && request.method === "POST") appendFileSync(deliveries, `${order ?? request.url}\n`);
+	const isWrite = request.method === "POST" || request.method === "PUT";
+	if (deliveries !== undefined && isWrite) appendFileSync(deliveries, `${order ?? request.url}\n`);
 
 	response.setHeaders(new Map(identityHeaders(site)));
 	if (closesConnections) response.setHeader("connection", "close");

@@ -54,13 +54,18 @@ export function routeBalancerFlags(): readonly string[] {
 
 /** Returns the HAProxy processes whose working directory is `dir` or, after `chroot`, one below it. */
 export function findHaproxies(dir: string): readonly number[] {
+	return findProcesses("haproxy", dir);
+}
+
+/** Returns the processes of a program that run in a directory or below it. */
+export function findProcesses(program: string, dir: string): readonly number[] {
 	return readdirSync("/proc")
 		.map(Number)
 		.filter((pid) => {
 			try {
 				return (
 					`${readlinkSync(`/proc/${pid}/cwd`)}/`.startsWith(`${dir}/`) &&
-					readFileSync(`/proc/${pid}/comm`, "utf8").includes("haproxy")
+					readFileSync(`/proc/${pid}/comm`, "utf8").includes(program)
 				);
 			} catch (error) {
 				// It is not a process, has ended, or belongs to another user.

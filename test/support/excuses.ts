@@ -13,6 +13,7 @@ export const knownIssues = {
 	"killed stop-first": "A killed deployment can leave",
 	"short keep-alive": "A POST gets 502 if the application closes",
 	"HTTP/2 during a reload": "A reload refuses some HTTP/2 streams",
+	"old nginx": "A reload closes a kept connection just as",
 	"miscounted resets": "The number of resets",
 	"leader of two": "Removing the leader of two servers",
 } as const;

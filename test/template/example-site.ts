@@ -1,5 +1,6 @@
 import {
 	chmodSync,
+	chownSync,
 	cpSync,
 	existsSync,
 	mkdirSync,
@@ -12,12 +13,12 @@ import {
 } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
-import { delimiter, join, resolve } from "node:path";
+import { basename, delimiter, join, resolve } from "node:path";
 import { onTestFinished } from "vitest";
 import { signalProcess } from "../../lib/process/group.ts";
 import { newHost } from "../support/addresses.ts";
 import { startApplication } from "../support/application.mjs";
-import { findHaproxies } from "../support/balancer.ts";
+import { findProcesses } from "../support/balancer.ts";
 import type { DevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
@@ -25,31 +26,46 @@ import { programPath } from "../support/tools.ts";
 const program = resolve("dist/disco-template.js");
 export const readmeWords = ["-template", "haproxy.ctmpl:haproxy.cfg", "-exec", "reload"];
 
+/** Runs a command as `nobody`, who may still read the tools in root's home directory. */
+const asOrdinaryUser =
+	"setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=+dac_read_search --ambient-caps=+dac_read_search";
+
 /**
- * Prepares a copy of examples/haproxy for the README's second line, until the end of the test. The directory's path is
- * too long for a socket. `haproxy` is the program that `reload` starts.
+ * Prepares a copy of examples/haproxy or examples/nginx for the README's second line, until the end of the test. The
+ * directory's path is too long for a socket. `proxyProgram` is the program that `reload` starts.
  */
-export function prepareExampleSite(agent: DevAgent, haproxy = programPath("haproxy")) {
+export function prepareExampleSite(
+	agent: DevAgent,
+	proxyProgram = programPath("haproxy"),
+	{ isOrdinaryUser = false } = {},
+) {
+	const proxy = basename(proxyProgram).startsWith("nginx") ? "nginx" : "haproxy";
+	const [template, file] = [`${proxy}.ctmpl`, proxy === "nginx" ? "nginx.conf" : "haproxy.cfg"];
 	const root = realpathSync(mkdtempSync(join(tmpdir(), "disco-example-")));
 	const dir = join(root, `my site ${"x".repeat(110)}`);
 	const path = (name: string) => join(dir, name);
 	const read = (name: string) => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : "");
 	const host = newHost();
 
-	cpSync("examples/haproxy", dir, { recursive: true });
+	cpSync(`examples/${proxy}`, dir, { recursive: true });
 	mkdirSync(path("bin"));
-	symlinkSync(haproxy, path("bin/haproxy"));
-	writeFileSync(path("bin/reload"), "#!/bin/sh\n./reload && echo >>reloads\n");
+	symlinkSync(proxyProgram, path(`bin/${proxy}`));
+	writeFileSync(path("bin/reload"), `#!/bin/sh\n${isOrdinaryUser ? asOrdinaryUser : ""} ./reload && echo >>reloads\n`);
 	chmodSync(path("bin/reload"), 0o755);
+	if (isOrdinaryUser) {
+		chmodSync(root, 0o755);
+		chownSync(dir, 65_534, 65_534);
+	}
 
 	const env = {
 		PATH: [path("bin"), process.env["PATH"]].join(delimiter),
 		HAPROXY_BIND: `${host}:8080`,
+		NGINX_LISTEN: `${host}:8080`,
 		CONSUL_HTTP_ADDR: agent.address,
 	};
 	const tools: Background[] = [];
 	const applications: { kill(): void }[] = [];
-	const processes = () => findHaproxies(dir);
+	const processes = () => findProcesses(proxy, dir);
 
 	onTestFinished(async () => {
 		await Promise.all(tools.map((tool) => tool.stop()));
@@ -68,6 +84,9 @@ export function prepareExampleSite(agent: DevAgent, haproxy = programPath("hapro
 	}
 
 	return {
+		proxy,
+		template,
+		file,
 		host,
 		path,
 		read,
@@ -86,7 +105,13 @@ export function prepareExampleSite(agent: DevAgent, haproxy = programPath("hapro
 		/** Starts and registers an instance. `register` changes its registration. */
 		async addInstance(ID: string, { service = "api", ...fields }: Record<string, unknown> & { service?: string } = {}) {
 			const address = typeof fields["listen"] === "string" ? fields["listen"] : host;
-			const application = await startApplication({ host: address, instance: ID, service, finishesRequests: true });
+			const application = await startApplication({
+				host: address,
+				instance: ID,
+				service,
+				finishesRequests: true,
+				deliveries: path("deliveries"),
+			});
 			applications.push(application);
 
 			const { listen: _, ...registered } = fields;

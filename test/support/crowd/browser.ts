@@ -20,12 +20,14 @@ const redirectStatuses = new Set([301, 302, 303, 307, 308]);
 export class Browser {
 	readonly #site: Site;
 	readonly #habit: Habit;
+	readonly #orderMethod: string;
 	readonly #agent: HttpAgent;
 	readonly #cookies = new Map<string, string>();
 
-	constructor(site: Site, habit: Habit) {
+	constructor(site: Site, habit: Habit, orderMethod = "POST") {
 		this.#site = site;
 		this.#habit = habit;
+		this.#orderMethod = orderMethod;
 
 		// The connections take turns, so that none of them stays unused until a proxy's timeout.
 		const options = { keepAlive: habit !== "fresh", maxFreeSockets: 16, scheduling: "fifo" } as const;
@@ -73,7 +75,7 @@ export class Browser {
 	async #send(url: URL, signal: AbortSignal, order: string | undefined): Promise<IncomingMessage> {
 		const cookie = [...this.#cookies.values()].join("; ");
 		const request = beginRequest(this.#site, {
-			method: order === undefined ? "GET" : "POST",
+			method: order === undefined ? "GET" : this.#orderMethod,
 			path: url.pathname + url.search,
 			headers: { ...(cookie !== "" && { cookie }), ...(order !== undefined && { "x-order": order }) },
 			agent: this.#agent,

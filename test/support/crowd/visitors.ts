@@ -23,7 +23,8 @@ export const kinds = [
 	"briefWebSocket",
 ] as const;
 
-export type Kind = (typeof kinds)[number];
+/** `put` is like `post` with the method PUT, which nginx retries by other rules. It comes only if a test lists it. */
+export type Kind = (typeof kinds)[number] | "put";
 
 /** The kinds that hold no stream for longer than a second. */
 export const withoutHeldStreams = kinds.filter((kind) => kind !== "webSocket" && kind !== "eventStream");
@@ -65,6 +66,8 @@ export function createVisitors(kind: Kind, context: VisitorContext): readonly Vi
 			return [buyer(new Browser(site, "fresh"), context)];
 		case "post":
 			return [buyer(new Browser(site, "kept"), context)];
+		case "put":
+			return [buyer(new Browser(site, "kept", "PUT"), context)];
 		case "http2":
 			return isSecure(site) ? [buyer(new Http2Browser(site), context)] : [];
 		case "idle":

@@ -1,0 +1,18 @@
+consul {
+	token_file = "/etc/disco/nginx.token"
+	# After a reboot, nginx waits until the agent responds.
+	retry { max_backoff = "2s" }
+}
+
+template {
+	source      = "/etc/disco/nginx/nginx.ctmpl"
+	destination = "/run/disco-nginx-template/nginx.conf"
+	command     = "systemctl reload-or-restart disco-nginx"
+	on_fail     = "rollback"
+}
+
+# This starts a stopped nginx even if its file is up to date.
+exec {
+	command = "systemctl start disco-nginx"
+	mode    = "command"
+}

@@ -1,0 +1,131 @@
+import { spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { newHost } from "../support/addresses.ts";
+import { busyboxDirectory } from "../support/busybox.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
+import { programPath } from "../support/tools.ts";
+import { prepareExampleSite } from "./example-site.ts";
+import type { Site } from "./example-steps.ts";
+
+// Tests the parts of examples/nginx that have no counterpart for HAProxy. both-lines.test.ts has the others.
+
+let agent: DevAgent;
+beforeAll(async () => {
+	agent = await startDevAgent(discoWords, newHost());
+});
+afterAll(() => agent.stop());
+
+const prepare = () => prepareExampleSite(agent, programPath("nginx"));
+const reload = ({ path }: Site) => outcome(path("reload"), [], { cwd: path("") });
+
+async function render(site: Site, template = "nginx.ctmpl"): Promise<string> {
+	expect(await site.run("-once", "-template", `${template}:nginx.conf`)).toMatchObject({ exitCode: 0, stdout: "" });
+	return site.read("nginx.conf");
+}
+
+async function serve(site: Site): Promise<void> {
+	await render(site);
+	expect(await reload(site)).toMatchObject({ exitCode: 0, stderr: "" });
+}
+
+function statusOf({ host }: Site, url: string, ...options: string[]): Promise<string> {
+	const quiet = ["-s", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}"];
+	return succeed("curl", [...quiet, "--connect-to", `::${host}:8080`, ...options, url]);
+}
+
+test.each([{}, { NGINX_DOMAIN: "example.com", NGINX_DEFAULT_SERVICE: "web", NGINX_PID: "/run/my proxy.pid" }])(
+	"Handlebars and Go write the same configuration with the variables %j",
+	async (variables) => {
+		for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+		const site = prepare();
+		for (const service of ["web", "bad name", "Consul"]) await site.addInstance(service, { service });
+		for (const Warning of [0, 1, 2]) {
+			const Service = { ID: `w${Warning}`, Service: "web", Port: 80 + Warning, Weights: { Passing: 3, Warning } };
+			const Check = { CheckID: Service.ID, Name: "load", ServiceID: Service.ID, Status: "warning" } as const;
+			await agent.client.catalog.register({ Node: site.host, Address: site.host, Service, Check });
+		}
+
+		const [handlebars, go] = [await render(site, "nginx.hbs"), await render(site)];
+		expect(handlebars.replaceAll(/\n+/g, "\n")).toBe(go.replaceAll(/\n+/g, "\n"));
+		for (const value of Object.values(variables)) expect(go).toContain(value);
+	},
+);
+
+test("the variables add host names, and no name of a service is a keyword", async () => {
+	vi.stubEnv("NGINX_DOMAIN", "Example.com");
+	vi.stubEnv("NGINX_DEFAULT_SERVICE", "api");
+	const site = prepare();
+	for (const service of ["api", "default", "include", "Shop.API"]) await site.addInstance(service, { service });
+	await serve(site);
+
+	for (const host of ["api.example.com", "localhost", "192.0.2.7", "include.localhost", "shop.api.service.consul"])
+		expect(await statusOf(site, `http://${host}/`), host).toBe("200");
+	for (const host of ["other.localhost", "api.example-com", "example.com"])
+		expect(await statusOf(site, `http://${host}/`), host).toBe("404");
+});
+
+test("an access rule in a location applies to every kind of request", async () => {
+	const site = prepare();
+	site.edit("nginx.ctmpl", (text) => text.replace("# location /api/ {", "location /api/ { deny all;"));
+	await site.addInstance("a");
+	await serve(site);
+
+	for (const options of [[], ["-d", "x"], ["-X", "PUT"], ["-X", "DELETE"], ["-H", "Upgrade: websocket"]])
+		expect(await statusOf(site, "http://api.localhost/api/", ...options), options.join(" ")).toBe("403");
+});
+
+test("root's workers can store a body, although they cannot enter the directory", async () => {
+	const site = prepare();
+	await site.addInstance("a");
+	await serve(site);
+
+	writeFileSync(site.path("upload"), "x".repeat(2_000_000));
+	const upload = ["-T", site.path("upload"), "-H", "Transfer-Encoding: chunked"];
+	expect(await statusOf(site, "http://api.localhost/file", ...upload)).toBe("200");
+});
+
+test("the script reloads with BusyBox, and with a pid file that the template names", async () => {
+	vi.stubEnv("NGINX_PID", "own name.pid");
+	const site = prepare();
+	const first = await site.addInstance("a");
+	await serve(site);
+	const master = site.read("own name.pid");
+
+	await site.addInstance("b");
+	await first.deregister();
+	await render(site);
+	const bin = busyboxDirectory(["nginx"]);
+	await succeed(`${bin}/sh`, [site.path("reload")], { cwd: site.path(""), env: { PATH: bin } });
+
+	expect([await site.ask(), await site.ask(), await site.ask()]).toEqual(["b", "b", "b"]);
+	expect(site.read("own name.pid")).toBe(master);
+});
+
+test("the script signals neither another program nor another nginx with the saved process ID", async () => {
+	const [other, site] = [prepare(), prepare()];
+	await serve(other);
+	const workers = other.processes();
+	const sleeper = spawn("sleep", ["1000"]);
+	onTestFinished(() => void sleeper.kill("SIGKILL"));
+
+	for (const pid of [sleeper.pid, other.read("nginx.pid")]) {
+		writeFileSync(site.path("nginx.pid"), `${pid}`);
+		await serve(site);
+		expect(await site.ask()).toBe(404);
+		process.kill(Number(site.read("nginx.pid")));
+		await eventually("the end of nginx", () => site.processes().length === 0);
+	}
+	expect([sleeper.signalCode, other.processes()]).toEqual([null, workers]);
+});
+
+test.each([
+	["nonsense;", 'unknown directive "nonsense"'],
+	["daemon off;", '"daemon" directive is duplicate'],
+])("the script refuses a file with %s", async (line, cause) => {
+	const site = prepare();
+	writeFileSync(site.path("nginx.conf"), `${line}\n${await render(site)}`);
+	expect(await reload(site)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(cause) });
+	expect(site.processes()).toEqual([]);
+});
