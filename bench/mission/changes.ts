@@ -18,7 +18,7 @@ const tickMs = 10;
 
 /** The result of starting some instances. */
 export interface Change {
-	/** For each instance, the time until HAProxy served it. */
+	/** For each instance, the time until the proxy served it. */
 	readonly servedMs: readonly number[];
 	/** The time from the start of the first instance to that of the last. */
 	readonly spanMs: number;
@@ -26,7 +26,7 @@ export interface Change {
 	readonly cpuMs: Readonly<Record<keyof Stack["programs"] | "commands", number>>;
 }
 
-/** Starts one instance every `gapMs`, waits until HAProxy serves all of them, and stops them again. */
+/** Starts one instance every `gapMs`, waits until the proxy serves all of them, and stops them again. */
 export async function measureChange(
 	stack: Stack,
 	source: InstanceSource,
@@ -103,14 +103,15 @@ export async function waitUntilServed(instance: Instance, pauseMs: number): Prom
 		}
 		await sleep(pauseMs);
 	}
-	throw new Error(`HAProxy does not serve ${instance.name}`, { cause: failure });
+	throw new Error(`the proxy does not serve ${instance.name}`, { cause: failure });
 }
 
 async function stopAll(stack: Stack, source: InstanceSource, instances: readonly Instance[]): Promise<void> {
+	const countServers = () => stack.config().match(/^\t+server /gm)?.length ?? 0;
+	const remaining = countServers() - instances.length;
 	await Promise.all(instances.map((instance) => source.stop(instance)));
 
-	const hasLeft = (text: string) => !instances.some(({ name }) => text.includes(`server ${name} `));
-	await eventually("the instances have left the file", () => hasLeft(stack.config()), patienceMs);
+	await eventually("the instances have left the file", () => countServers() <= remaining, patienceMs);
 	await sleep(aftermathMs);
 	await Promise.all(Object.values(stack.programs).map(waitUntilIdle));
 }

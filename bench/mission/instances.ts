@@ -17,7 +17,7 @@ export interface InstanceSource {
 	/** Resolves with the time from which the instance's latency counts. */
 	start(instance: Instance): Promise<number>;
 	stop(instance: Instance): Promise<unknown>;
-	close(): void;
+	close(): Promise<void>;
 }
 
 /** Uses the same clock as Docker's events. */
@@ -51,7 +51,10 @@ export async function createContainers(instances: readonly Instance[]): Promise<
 			return atMs as number;
 		},
 		stop: ({ name }) => docker.getContainer(name).kill(),
-		close: () => events.destroy(),
+		async close() {
+			events.destroy();
+			for (const { name } of instances) await docker.getContainer(name).remove({ force: true });
+		},
 	};
 }
 
@@ -74,6 +77,6 @@ export async function createRegistrations(instances: readonly Instance[]): Promi
 			return atMs;
 		},
 		stop: ({ name }) => put(`deregister/${name}`),
-		close: () => server.close().closeAllConnections(),
+		close: async () => server.close().closeAllConnections(),
 	};
 }

@@ -1,8 +1,8 @@
 /**
  * Measures the README's three lines, with disco and with Consul and consul-template: from Docker's event, and from a
- * registration at the agent, until HAProxy serves an instance. Needs root and `npm run tools`.
+ * registration at the agent, until HAProxy or nginx serves an instance. Needs root and `npm run tools`.
  *
- *   npm run bench -- mission [docker] [agent] [one] [hundred] [service] [processes]
+ *   npm run bench -- mission [docker] [agent] [nginx] [one] [hundred] [service] [processes]
  */
 import type { Agent } from "../agents.ts";
 import { insidePrivateEngine, isInsideEngine } from "../private-engine.ts";
@@ -13,7 +13,7 @@ import { type Figures, measureAlternately } from "../table/rows.ts";
 import { residentMb } from "../template-agents.ts";
 import { type Change, countProcesses, measureChange, waitUntilServed } from "./changes.ts";
 import { createContainers, createRegistrations, type Instance, type InstanceSource } from "./instances.ts";
-import { startStack } from "./stack.ts";
+import { type ProxyName, startStack } from "./stack.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
 const singleChangesPerRound = 5;
@@ -39,27 +39,35 @@ const more = Array.from({ length: parts.includes("hundred") ? 100 : 10 }, (_, at
 }));
 
 const origins = {
-	docker: { name: "From Docker to HAProxy", create: createContainers },
-	agent: { name: "From the agent to HAProxy", create: createRegistrations },
-};
+	docker: { name: "From Docker to HAProxy", create: createContainers, proxy: "haproxy" },
+	agent: { name: "From the agent to HAProxy", create: createRegistrations, proxy: "haproxy" },
+	nginx: { name: "From Docker to nginx", create: createContainers, proxy: "nginx" },
+} as const;
 
-for (const origin of choose("docker", "agent")) {
-	const source = await origins[origin].create([first, ofNewService, ...more]);
+for (const origin of choose("docker", "agent", "nginx")) {
+	const { name: title, create, proxy } = origins[origin];
+	const source = await create([first, ofNewService, ...more]);
 	const sides: Record<"disco" | "peer", Agent["name"]> = { disco: "disco", peer: "consul" };
-	const results = await measureAlternately(rounds, sides, (name) => measureRound(name, source));
-	source.close();
+	const results = await measureAlternately(rounds, sides, (name) => measureRound(name, proxy, source));
+	await source.close();
 
 	const head = ["", "disco", "Consul and consul-template", "disco is"];
-	report({ name: origins[origin].name, head, rows: toRows(results, origin === "docker") });
+	report({ name: title, head, rows: toRows(results, proxy, origin !== "agent") });
+}
+
+/** A poll cannot choose its server behind nginx, so only the time for one more instance is meaningful there. */
+function partsFor(proxy: ProxyName) {
+	return parts.filter((part) => proxy === "haproxy" || part === "one");
 }
 
 type Round = Awaited<ReturnType<typeof measureRound>>;
 
-async function measureRound(name: Agent["name"], source: InstanceSource) {
-	const stack = await startStack(name);
+async function measureRound(name: Agent["name"], proxy: ProxyName, source: InstanceSource) {
+	const stack = await startStack(name, proxy);
+	const chosen = partsFor(proxy);
 	const repeat = async (part: (typeof parts)[number], times: number, instances: readonly Instance[]) => {
 		const changes: Change[] = [];
-		while (parts.includes(part) && changes.length < times)
+		while (chosen.includes(part) && changes.length < times)
 			changes.push(await measureChange(stack, source, instances, burstGapMs));
 		return changes;
 	};
@@ -74,7 +82,7 @@ async function measureRound(name: Agent["name"], source: InstanceSource) {
 		const service = await repeat("service", singleChangesPerRound, [ofNewService]);
 		const hundred = await repeat("hundred", 1, more);
 		const memoryMb = sum(Object.values(stack.programs).map(residentMb));
-		const processes = parts.includes("processes") ? [await countProcesses(stack, source, more.slice(0, 10))] : [];
+		const processes = chosen.includes("processes") ? [await countProcesses(stack, source, more.slice(0, 10))] : [];
 
 		await source.stop(first);
 		return { one, service, hundred, memoryMb, processes };
@@ -83,14 +91,15 @@ async function measureRound(name: Agent["name"], source: InstanceSource) {
 	}
 }
 
-function toRows(results: Figures<Round>, usesDocker: boolean): readonly (readonly string[])[] {
+function toRows(results: Figures<Round>, proxy: ProxyName, usesDocker: boolean): readonly (readonly string[])[] {
+	const chosen = partsFor(proxy);
 	const row = (label: string, unit: Unit, samples: (round: Round) => readonly number[]) => [
 		label,
 		...comparison(unit, results.disco.flatMap(samples), results.peer.flatMap(samples)),
 	];
 
 	function changeRows(part: "one" | "hundred" | "service", title: string) {
-		if (!parts.includes(part)) return [];
+		if (!chosen.includes(part)) return [];
 
 		const each = (label: string, unit: Unit, value: (change: Change) => number) =>
 			row(`${title}: ${label}`, unit, (round) => round[part].map(value));
@@ -101,7 +110,11 @@ function toRows(results: Figures<Round>, usesDocker: boolean): readonly (readonl
 			]);
 
 		return [
-			each("until HAProxy serves it", "ms", ({ servedMs }) => spread(servedMs).median),
+			each(
+				`until ${proxy === "nginx" ? "nginx" : "HAProxy"} serves it`,
+				"ms",
+				({ servedMs }) => spread(servedMs).median,
+			),
 			...(part === "hundred" && usesDocker ? [each("Docker's time for the starts", "ms", ({ spanMs }) => spanMs)] : []),
 			cpu("CPU time", ({ agent, template, commands }) => agent + template + commands),
 			cpu("the agent's part", ({ agent }) => agent),
@@ -117,7 +130,7 @@ function toRows(results: Figures<Round>, usesDocker: boolean): readonly (readonl
 		...changeRows("one", "one more instance"),
 		...changeRows("hundred", "100 instances"),
 		...changeRows("service", "a new service"),
-		...(parts.includes("processes") ? [processesRow()] : []),
+		...(chosen.includes("processes") ? [processesRow()] : []),
 		...(usesDocker ? [row("resident memory of the three programs", "MB", ({ memoryMb }) => [memoryMb])] : []),
 	];
 }

@@ -17,9 +17,9 @@ const ask = "curl -fsS -m 5 http://api.localhost:8080/";
 const askFlask = "curl -fsS http://127.0.0.1:5000/api/hello";
 const refused = /Failed to connect/;
 
-const journalOf = (proxy: Proxy) => `journalctl -b -u disco-${proxy}-template -u disco-${proxy}`;
+const journalOf = (proxy: ProxyName) => `journalctl -b -u disco-${proxy}-template -u disco-${proxy}`;
 
-type Proxy = "haproxy" | "nginx";
+type ProxyName = "haproxy" | "nginx";
 const proxies = [
 	{ proxy: "haproxy", imageUser: "99" },
 	{ proxy: "nginx", imageUser: "101" },
@@ -38,7 +38,7 @@ function block(heading: string, at = 0): string {
 }
 
 const follow = (heading: string, at = 0) => machine.run(block(heading, at));
-const blockFor = (proxy: Proxy, heading: string, at = 0) =>
+const blockFor = (proxy: ProxyName, heading: string, at = 0) =>
 	`${block("Choose the proxy").replace("=haproxy", `=${proxy}`)}\n${block(heading, at)}`;
 const addressOf = (name: string) => machine.run(`docker inspect -f '{{.NetworkSettings.IPAddress}}' ${name}`);
 
@@ -80,7 +80,7 @@ async function expectListener(port: number, user: string): Promise<void> {
 }
 
 /** Adds and removes a container, for which only nginx needs new processes. */
-async function expectInstance(proxy: Proxy): Promise<void> {
+async function expectInstance(proxy: ProxyName): Promise<void> {
 	const listener = "ss -Hltnp sport = 8080 | grep -o 'pid=[0-9]*' | sort -V | tail -n 1";
 	const before = await machine.run(listener);
 
@@ -91,7 +91,7 @@ async function expectInstance(proxy: Proxy): Promise<void> {
 }
 
 /** Makes an edit that the proxy rejects, and then replaces it with the template's lines for HTTPS. */
-async function expectEdits(proxy: Proxy, setup: { dir: string; user: string; apply: string; log: string }) {
+async function expectEdits(proxy: ProxyName, setup: { dir: string; user: string; apply: string; log: string }) {
 	const { dir, user, apply, log } = setup;
 	const template = `${dir}/${proxy}.ctmpl`;
 	await machine.run(`sed -i '1i nonsense;' ${template}\n${apply}`);
