@@ -7,7 +7,7 @@ import { vaultFlags, vaultFlagsToLayer } from "../../lib/secrets/flags.ts";
 import { nearest } from "../../lib/text/nearest.ts";
 import { parseAuth } from "./file-schema.ts";
 import type { ConfigLayer, ConsulLayer, EnvironmentLayer, ExecLayer, SslLayer, TemplateLayer } from "./layer.ts";
-import { parseTemplateFlag } from "./template-flag.ts";
+import { destinationWarnings, parseTemplateFlag } from "./template-flag.ts";
 import { parseSignal, parseWait } from "./values.ts";
 
 const bool = (usage: string) => ({ kind: "bool", usage }) as const;
@@ -178,7 +178,11 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 
 	return {
 		layer,
-		warnings: [...ignoredOptionWarnings(inOrder, optionSpecs), ...overriddenCheckWarnings(inOrder)],
+		warnings: [
+			...ignoredOptionWarnings(inOrder, optionSpecs),
+			...overriddenCheckWarnings(inOrder),
+			...inOrder.flatMap(({ name, text }) => (name === "template" ? destinationWarnings(text) : [])),
+		],
 		configPaths: values.config ?? [],
 		// `-diff` renders once, and its exit status reports whether there are changes.
 		once: values.once ?? values.diff ?? false,

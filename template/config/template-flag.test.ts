@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { parseCommandLine } from "./flags.ts";
 import { parseTemplateFlag } from "./template-flag.ts";
 
 describe("-template SRC:DST:CMD", () => {
@@ -13,6 +14,19 @@ describe("-template SRC:DST:CMD", () => {
 	])("%s", (text, wanted) => {
 		expect(parseTemplateFlag(text)).toEqual(wanted);
 	});
+
+	it.each(["a:b -s reload", "a:nginx -t", "a:out --config=x:run", "a:out && reload"])("warns about %s", (text) => {
+		expect(parseCommandLine(["-template", text]).warnings).toEqual([
+			expect.stringContaining("SOURCE:DESTINATION:COMMAND"),
+		]);
+	});
+
+	it.each(["a:b:nginx -s reload", "a:My Files/b c", "a:b - copy.conf", "a:b -old.conf", "a:b -old/c", "a -s b:R & D"])(
+		"does not warn about %s",
+		(text) => {
+			expect(parseCommandLine(["-template", text]).warnings).toEqual([]);
+		},
+	);
 
 	it("refuses an empty text", () => {
 		expect(() => parseTemplateFlag(" ")).toThrow("SOURCE:DESTINATION");

@@ -20,6 +20,19 @@ export function parseTemplateFlag(text: string): TemplateLayer {
 	};
 }
 
+/** Matches a word that is an option, such as `-s` or `--config=x`, or an operator of the shell. */
+const commandWordPattern = /\s(?:--?[a-zA-Z][\w-]*(?:[\s=]|$)|(?:&&|\|\|)\s)/;
+
+/** Returns a warning if the destination in a value of `-template` looks like a command. */
+export function destinationWarnings(text: string): readonly string[] {
+	const { destination = "" } = parseTemplateFlag(text);
+	if (!commandWordPattern.test(destination)) return [];
+
+	return [
+		`option -template: the destination ${JSON.stringify(destination)} looks like a command, but is used as a file name; to run a command, write SOURCE:DESTINATION:COMMAND`,
+	];
+}
+
 const drivePrefixPattern = process.platform === "win32" ? /^[a-zA-Z]:[\\/]/ : /^[a-zA-Z]:\\/;
 
 /** Returns the path before the next separating colon, and the text after it. */
