@@ -2,6 +2,7 @@ import { runInThisContext } from "node:vm";
 import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { rejectDeepNesting } from "./nesting.ts";
+import { findSyntaxMistake, type Mistake } from "./syntax-mistakes.ts";
 
 /** Called when a template reads the property `name` and `parent` does not have it. */
 type MissingListener = (parent: unknown, name: string) => void;
@@ -17,25 +18,43 @@ interface Specification {
 	) => string;
 }
 
+/** A template's text and its syntax tree. `name` identifies the template in errors. */
+export interface ParsedTemplate {
+	readonly name: string;
+	readonly text: string;
+	readonly program: hbs.AST.Program;
+}
+
+/** Parses a template, and leaves the trimming of white space to the compiler. Error: `TEMPLATE_PARSE`. */
+export function parse(name: string, text: string): ParsedTemplate {
+	try {
+		return { name, text, program: Handlebars.parseWithoutProcessing(text) };
+	} catch (error) {
+		throw mistakeError(name, findSyntaxMistake(text) ?? describeError(error), error);
+	}
+}
+
 /**
- * Compiles a template, which takes up to 15 ms per KiB. `name` identifies the template in errors.
+ * Compiles a template, which takes up to 15 ms per KiB.
  *
  * Error: `TEMPLATE_PARSE`.
  */
 export function compile(
 	engine: typeof Handlebars,
-	name: string,
-	text: string,
+	{ name, text, program }: ParsedTemplate,
 	options: PrecompileOptions,
 	onMissing: MissingListener,
 ): Handlebars.TemplateDelegate {
 	try {
 		// We precompile and evaluate the code ourselves, because `engine.compile` would not report errors until the first
 		// rendering. The cast is safe, because `precompile` returns a string unless the `srcName` option is set.
-		const code = Handlebars.precompile(text, options) as unknown as string;
+		const code = Handlebars.precompile(program, options) as unknown as string;
 		return engine.template(withMissingListener(runInThisContext(`(${code})`) as Specification, onMissing));
 	} catch (error) {
-		throw parseError(name, error);
+		// Some of Go's syntax, such as `{{range x}}`, is parsed as a call of an unknown helper.
+		const reported = describeError(error);
+		const likely = findSyntaxMistake(text);
+		throw mistakeError(name, likely?.line === reported.line ? likely : reported, error);
 	}
 }
 
@@ -60,25 +79,26 @@ function withMissingListener(specification: Specification, onMissing: MissingLis
 	};
 }
 
-/** Converts a Handlebars parse error into a one-line error in the format of Go's template errors. */
-function parseError(name: string, error: unknown): DiscoError {
+/** Returns a one-line error in the format of Go's template errors. */
+export function mistakeError(name: string, { line, reason }: Mistake, cause?: unknown): DiscoError {
+	return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: ${reason}`, { cause });
+}
+
+/** Extracts the line and the reason from an error of Handlebars. */
+function describeError(error: unknown): Mistake {
 	const message = errorMessage(error);
-	const line = errorLineNumber(error) ?? /line (\d+)/.exec(message)?.[1] ?? "0";
+	const line = errorLineNumber(error) ?? Number(/line (\d+)/.exec(message)?.[1] ?? 0);
 
 	const unknownHelper = /unknown helper (\S+)/.exec(message)?.[1];
-	if (unknownHelper !== undefined) {
-		return new DiscoError(
-			"TEMPLATE_PARSE",
-			`${name}: parse: template: :${line}: function "${unknownHelper}" not defined`,
-		);
-	}
+	if (unknownHelper !== undefined) return { line, reason: `function "${unknownHelper}" not defined` };
 
-	const lines = message.replace(/^Parse error on line \d+:\n/, "").split("\n");
-	const reason = lines
-		.map((part) => part.trim())
-		.filter((part) => part !== "")
-		.join(" ");
-	return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: ${reason}`, { cause: error });
+	// The parser prints an excerpt, and below it a marker that points at the end of the text that it has accepted.
+	const [, excerpt, marker = ""] = /^(?:Parse|Lexical) error.*\n(.*)\n(-*)\^/.exec(message) ?? [];
+	if (excerpt === undefined) return { line, reason: message.replace(/\s*\n\s*/g, " ") };
+
+	const rest = excerpt.slice(marker.length).trimStart();
+	const unexpected = rest === "" ? "end of the template" : JSON.stringify(rest);
+	return { line, reason: `unexpected ${unexpected} after ${JSON.stringify(excerpt.slice(0, marker.length))}` };
 }
 
 /** Returns the line number of a Handlebars error, if it has one. */
@@ -99,13 +119,7 @@ export function partialNames(name: string, text: string): readonly string[] {
 	// Parsing accounts for most of a template's loading time, so skip it if the text includes no partial.
 	if (!/\{\{~?>/.test(text)) return [];
 
-	let program: hbs.AST.Program;
-	try {
-		program = Handlebars.parse(text);
-	} catch (error) {
-		throw parseError(name, error);
-	}
-
+	const { program } = parse(name, text);
 	const used = new Set<string>();
 	const inline = new Set<string>();
 	const visitor = new Handlebars.Visitor();

@@ -33,6 +33,7 @@ const data: Readonly<Record<string, unknown>> = {
 	"kv.block(json)": '{"b":{"10":"x","9":"y"},"html":"<a&b>","n":12345678,"list":[1,2]}',
 	"kv.block(long)": JSON.stringify({ list: Array.from({ length: 20_000 }, (_, at) => at) }),
 	"kv.block(broken)": `[${"1,".repeat(20_000)}1e999`,
+	"kv.block(apps)": '[{"env":"prod","services":["a"],"node":"n","key":"k"},{},"text"]',
 	"kv.list(p)": [
 		{ Key: "a/x", Path: "p/a/x", Value: "1" },
 		{ Key: "b/y", Path: "p/b/y", Value: "2" },
@@ -43,12 +44,13 @@ const data: Readonly<Record<string, unknown>> = {
 	],
 };
 
-async function render(text: string, more: Partial<TemplateConfig> = {}) {
+async function render(text: string, more: Partial<TemplateConfig> = {}, warnings: string[] = []) {
+	const log = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
 	const template = await loadHandlebarsTemplate(
 		join(dir, "t.hbs"),
 		text,
 		{ ...config, ...more },
-		{ environment: { HOME: "/root" }, nowMs: () => 0, log: silentLogger, compat: false },
+		{ environment: { HOME: "/root" }, nowMs: () => 0, log, compat: false },
 	);
 	const { result, missing } = await template.recorder.render(
 		({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined),
@@ -132,7 +134,7 @@ describe("Handlebars templates", () => {
 	});
 
 	it.each([
-		["a\n{{#if x}}\n{{/each}}", {}, /t\.hbs: parse: template: :2: if doesn't match each/],
+		["a\n{{#if x}}\n{{/each}}", {}, /t\.hbs: parse: template: :2: \{\{#if\}\} is not closed before/],
 		["a\n{{nope 1}}", {}, /parse: template: :2: function "nope" not defined/],
 		["{{> missing}}", {}, /partial "missing"/],
 		['a\n\n  {{parseInt "x"}}', {}, /t\.hbs: execute: template: :3:2: .*parsing "x": invalid syntax/],
@@ -156,5 +158,105 @@ describe("Handlebars templates", () => {
 		expect((await render("{{#each (services)}}[{{constructor}}{{toString}}{{Tags.length}}]{{/each}}")).text).toBe(
 			"[2][1]",
 		);
+	});
+});
+
+describe("a function's name as an argument", () => {
+	const apps = '(parseJSON (key "apps"))';
+	const inline = (body: string) => `{{#*inline "p"}}${body}{{/inline}}`;
+
+	it.each([
+		["{{#each services}}{{/each}}", "(services)"],
+		['{{#each service "api"}}{{/each}}', '(service "api")'],
+		["{{#with node}}{{/with}}", "(node)"],
+		['{{#if keyExists "a"}}{{/if}}', '(keyExists "a")'],
+		["{{#unless env}}{{/unless}}", "(env ...)"],
+		["{{#if 0}}{{else if services}}{{/if}}", "(services)"],
+		["{{#each (byTag services)}}{{/each}}", "(services)"],
+		["{{toJSON nodes}}", "(nodes)"],
+		[`${inline("")}{{> p list=services}}`, "(services)"],
+		[`${inline("")}{{> p services}}`, "(services)"],
+		["{{#each (services)}}{{#each nodes}}{{/each}}{{/each}}", "(nodes)"],
+		["{{#services}}{{#each Tags}}{{len nodes}}{{/each}}{{/services}}", "(nodes)"],
+		["{{#each (services) as |s|}}{{#each s.Tags}}{{len nodes}}{{/each}}{{/each}}", "(nodes)"],
+		[`{{#each ${apps}}}{{else}}{{len services}}{{/each}}`, "(services)"],
+		[`{{#each ${apps}}}{{#each service name}}{{/each}}{{/each}}`, "(service name)"],
+		[`${inline("{{#if eq a 1}}{{/if}}")}{{> p}}`, "(eq a 1)"],
+	])("is an error in %s", async (text, call) => {
+		const message = await render(`a\n${text}`).then(String, (error: Error) => error.message);
+		expect(message).toMatch(/t\.hbs: parse: template: :2: \w+ is a function/);
+		expect(message).toContain(`write ${call}`);
+	});
+
+	it.each([
+		[`{{#each ${apps}}}{{#if env}}{{toUpper env}}{{else}}-{{/if}}{{/each}}`, "PROD--"],
+		[`{{#each ${apps}}}{{#each services}}{{this}}{{/each}}{{or node "-"}}{{/each}}`, "an--"],
+		['{{#with (parseJSON "{}")}}{{#each services}}{{else}}none{{/each}}{{/with}}', "none"],
+		["{{#each (services) as |service key|}}{{#with service}}{{Name}}{{add key 1}}{{/with}}{{/each}}", "api1web2"],
+		["{{#each (services)}}{{#if @key}}{{add @index 1}}{{/if}}{{/each}}", "2"],
+		["{{#if this.env}}{{else}}-{{/if}}{{#if ./services}}{{else}}-{{/if}}", "--"],
+		[`${inline('{{#if env}}{{toUpper env}}{{/if}}{{or service "-"}}')}{{> p}}`, "-"],
+		[`${inline("{{#each services}}{{Name}}{{/each}};")}{{> p}}{{> p services=(services)}}`, ";apiweb;"],
+		[`${inline("{{#each services}}{{this}}{{/each}}")}{{#each ${apps}}}{{> p}}{{/each}}`, "a"],
+		[`${inline("{{#each services}}{{this}}{{/each}}")}{{#each ${apps}}}{{> (print "p")}}{{/each}}`, "a"],
+		[
+			`${inline(`{{#each ${apps}}}{{> @partial-block}}{{/each}}`)}{{#> p}}{{#each services}}{{this}}{{/each}}{{/p}}`,
+			"a",
+		],
+	])("is no mistake in %s", async (text, wanted) => {
+		const warnings: string[] = [];
+		expect({ text: (await render(text, {}, warnings)).text, warnings }).toEqual({ text: wanted, warnings: [] });
+	});
+
+	it("may be a field of the element of for_each", async () => {
+		expect((await render("{{#if env}}{{else}}-{{/if}}", { forEach: 'key "apps" | parseJSON' })).text).toBe("-");
+	});
+
+	it("causes a warning in a partial, because another template may pass it as a parameter", async () => {
+		writeFileSync(join(dir, "outer.hbs"), "{{> inner}}");
+		writeFileSync(join(dir, "inner.hbs"), "a\n{{#each services}}x{{/each}}");
+
+		const warnings: string[] = [];
+		expect((await render("{{> outer}}", {}, warnings)).text).toBe("a\n");
+		expect(warnings).toEqual([expect.stringMatching(/partial "inner", line 2: services is a function.*\(services\)/)]);
+	});
+});
+
+describe("a syntax error", () => {
+	it.each([
+		["{{#each (services)}}\n{{#if a}}{{/if}}\n", "{{#each}} is never closed; add {{/each}}"],
+		["{{#if a}}\n{{#with b}}{{/with}}\n{{/each}}", "{{#if}} is not closed before {{/each}} on line 4"],
+		["{{/each}}", "{{/each}} closes no block"],
+		["{{each (services)}}\n{{/each}}", "each opens a block; write {{#each"],
+		["{{if a}}b", "if opens a block; write {{#if"],
+		["{{else}}", "{{else}} is outside of a block"],
+		["{{Name}\n{{Port}}", "add }}"],
+		["{{Name\nit's {{Port}}", "add }}"],
+		["{{{Name}}\n", "add }}}"],
+		['{{key "a}}\n{{key "b"}}', "closing quote"],
+		["{{key 'a}}", "closing quote"],
+		['{{#each (service "a)"}}\n{{/each}}', "closing parenthesis"],
+		['{{#each service "a")}}\n{{/each}}', "opening parenthesis"],
+		["{{!-- a }}\nb", "add --}}"],
+		["{{ .Name }}", "Go's template syntax"],
+		['{{ range service "api" }}\n{{ .Port }}{{ end }}', "Go's template syntax"],
+		['{{ range (service "api") }}\n{{ end }}', "Go's template syntax"],
+		['{{- key "a" }}', "Go's template syntax"],
+		['{{ key "a" | toUpper }}', "Go's template syntax"],
+		["{{ $a := 1 }}", "Go's template syntax"],
+		["{{/* a */}}", "Go's template syntax"],
+		["{{#if a}}{{ end }}\n", "Go's template syntax"],
+		["{{a = }}", 'unexpected "= }}"'],
+	])("in %j names its line and its cause", async (text, cause) => {
+		const valid = `{{!-- {{#a}} --}}{{! " }}\\{{#b {{{{raw}}}}{{#c{{{{/raw}}}}{{#each [d)] as |e|}}{{print "}}" .}}{{^}}{{end}}{{/each}}`;
+		const message = await render(`${valid}\n${text}`).then(String, (error: Error) => error.message);
+		expect(message).toContain("t.hbs: parse: template: :2: ");
+		expect(message).toContain(cause);
+	});
+
+	it("in a partial names the partial, once it is used", async () => {
+		writeFileSync(join(dir, "broken.hbs"), "a\n{{#if a}}");
+		expect((await render("{{#if 0}}{{> broken}}{{/if}}b")).text).toBe("b");
+		await expect(render("{{> broken}}")).rejects.toThrow('partial "broken": parse: template: :2: {{#if}} is never');
 	});
 });

@@ -9,7 +9,8 @@ import { readPartials } from "../render/partials.ts";
 import { createRecorder, type RenderingDependencies } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
-import { compile, errorLineNumber, partialNames } from "./compile.ts";
+import { findCallMistakes } from "./call-mistakes.ts";
+import { compile, errorLineNumber, mistakeError, parse, partialNames } from "./compile.ts";
 import { blockHelpers, functionHelpers, HelperError, type LoopBudget, logHelper, scratchHelpers } from "./helpers.ts";
 import { iterationsMax, recordFields, toPlainValue } from "./plain.ts";
 
@@ -71,9 +72,20 @@ export async function loadHandlebarsTemplate(
 		knownHelpers: Object.fromEntries([...builtInHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
 	};
 
+	const template = parse(name, text);
+	const parsedPartials = registerPartials(engine, partials, options);
+
+	// This must precede the compilation, which modifies the syntax tree.
+	const { errors, warnings } = findCallMistakes(
+		template.program,
+		parsedPartials,
+		functions,
+		config.forEach !== undefined,
+	);
+
 	// Warn once about each unknown field of a struct. A missing key in a map is normal, so it is not reported.
 	const reportedFields = new Set<string>();
-	const compiled = compile(engine, name, text, options, (parent, field) => {
+	const compiled = compile(engine, template, options, (parent, field) => {
 		const known = reportedFields.has(field) ? undefined : recordFields(parent);
 		if (known === undefined) return;
 
@@ -81,10 +93,10 @@ export async function loadHandlebarsTemplate(
 		deps.log.warn(`${name}: the field ${field} does not exist and is rendered as empty; ${fieldAdvice(field, known)}`);
 	});
 
-	// Partials are compiled lazily, so a partial that is never used costs nothing and its compile errors are not
-	// reported.
-	for (const [partial, source] of Object.entries(partials))
-		engine.registerPartial(partial, engine.compile(source, options));
+	// The compiler's errors come first, because an unknown helper can make its arguments look wrong.
+	if (errors[0] !== undefined) throw mistakeError(sourceName(name, errors[0].partial), errors[0]);
+	for (const { partial, line, reason } of warnings)
+		deps.log.warn(`${sourceName(name, partial)}, line ${line}: ${reason}`);
 
 	return {
 		name,
@@ -97,6 +109,35 @@ export async function loadHandlebarsTemplate(
 			return withExecutionErrors(name, () => compiled(context));
 		},
 	};
+}
+
+/** Identifies a template, or one of its partials, in messages. */
+function sourceName(name: string, partial: string | undefined): string {
+	return partial === undefined ? name : `${name}: partial "${partial}"`;
+}
+
+/**
+ * Registers the partials, and returns the syntax trees of those that can be parsed. Partials are compiled lazily, and
+ * the syntax errors of a partial are reported only when it is used.
+ */
+function registerPartials(
+	engine: typeof Handlebars,
+	partials: Readonly<Record<string, string>>,
+	options: CompileOptions,
+): ReadonlyMap<string, hbs.AST.Program> {
+	const programs = new Map<string, hbs.AST.Program>();
+	for (const [partial, source] of Object.entries(partials)) {
+		try {
+			const { program } = parse(`partial "${partial}"`, source);
+			programs.set(partial, program);
+			engine.registerPartial(partial, engine.compile(program, options));
+		} catch (error) {
+			engine.registerPartial(partial, () => {
+				throw new HelperError(errorMessage(error), { cause: error });
+			});
+		}
+	}
+	return programs;
 }
 
 /** Runs a rendering and converts any error to `TEMPLATE_EXECUTE`. */
@@ -127,9 +168,9 @@ function collectPartials(name: string, text: string, config: TemplateConfig): Re
 	);
 	const found: Record<string, string> = {};
 
-	const pending = [text];
+	const pending = [{ label: name, text }];
 	for (let source = pending.pop(); source !== undefined; source = pending.pop()) {
-		for (const partial of partialNames(name, source)) {
+		for (const partial of partialNames(source.label, source.text)) {
 			if (Object.hasOwn(found, partial)) continue;
 
 			const path = join(dirname(name), `${partial}.hbs`);
@@ -138,7 +179,7 @@ function collectPartials(name: string, text: string, config: TemplateConfig): Re
 			} catch (error) {
 				throw new DiscoError("TEMPLATE_PARSE", `${name}: parse: partial "${partial}": ${errorMessage(error)}`);
 			}
-			pending.push(found[partial] ?? "");
+			pending.push({ label: sourceName(name, partial), text: found[partial] ?? "" });
 		}
 	}
 

@@ -1,0 +1,147 @@
+// Explains why Handlebars has rejected a text. Its own errors list the tokens that the grammar expected, and often name
+// the end of the file instead of the faulty tag. This module never decides whether a text is valid.
+
+export interface Mistake {
+	readonly line: number;
+	readonly reason: string;
+}
+
+interface Tag {
+	readonly line: number;
+	/** The character after the opening braces: `#` or `^` opens a block, and `/` closes one. */
+	readonly marker: string;
+	readonly name: string;
+	/** The text between the braces, in which each string and each `[literal name]` is replaced by `_`. */
+	readonly code: string;
+}
+
+/** The built-in helpers that work only as blocks. */
+export const blockOnlyHelpers: ReadonlySet<string> = new Set(["each", "if", "unless", "with"]);
+
+/** Matches an escaped `{{`, a raw block, a comment, or the start of a tag. Only the last has group 1. */
+const tagStarts =
+	/\\\\|\\\{\{+|\{\{\{\{.*?(?:\{\{\{\{\/[^}]*\}+|$)|\{\{~?!--.*?--~?\}\}|\{\{~?!(?!--).*?(?:\}\}|$)|(\{\{~?\{?)/gs;
+
+/** Matches the parts of a tag in which any character is allowed. */
+const literals = /"(?:\\"|[^"])*"|'(?:\\'|[^'])*'|\[(?:\\\]|[^\]])*\]/g;
+
+/** Matches the content of a tag, up to the first brace or unpaired quote. */
+const tagContent = new RegExp(`(?:[^"'[{}]+|${literals.source})*`, "y");
+
+/** Pairs each construct of Go templates with the way to write it in Handlebars. */
+const goConstructs: readonly (readonly [RegExp, string])[] = [
+	[/^\/\*/, "write a comment as {{! text }}"],
+	[/^-\s/, "trim white space with {{~ and ~}}"],
+	[/^\s*range\s+\S/, "write a loop as {{#each (...)}} ... {{/each}}"],
+	[/^\s*(?:define|template|block)\s+_/, 'define a partial with {{#*inline "name"}}, and include it with {{> name}}'],
+	[/:=/, "name a value with {{#with (...) as |name|}}"],
+	[/(?:^|[\s(])\.[A-Za-z]/, "write a field without the leading dot"],
+	[/\|/, 'nest calls instead of using a pipe, as in {{toUpper (key "name")}}'],
+];
+
+/** Returns the first mistake in a text that Handlebars has rejected, or undefined if it is not a common one. */
+export function findSyntaxMistake(text: string): Mistake | undefined {
+	const openBlocks: Tag[] = [];
+	// `{{end}}` is a valid field, so it is blamed only if a block around it is left open.
+	const goEnds = new Map<Tag | undefined, Tag>();
+	const describeUnclosed = (block: Tag, reason: string): Mistake => {
+		const end = goEnds.get(block);
+		return end === undefined
+			? { line: block.line, reason }
+			: { line: end.line, reason: goSyntax(`close the block with {{/${block.name}}} instead of {{end}}`) };
+	};
+
+	for (const tag of readTags(text)) {
+		if ("reason" in tag) return tag;
+
+		const { line, marker, name, code } = tag;
+		const reason = findMistakeInTag(tag);
+		if (reason !== undefined) return { line, reason };
+
+		const block = openBlocks.at(-1);
+		if (code.trim() === "end") goEnds.set(block, tag);
+
+		const isElse = marker === "^" ? name === "" : marker === "" && name === "else";
+		if (isElse && block === undefined)
+			return { line, reason: "{{else}} is outside of a block; open one with {{#if ...}}" };
+		if (!isElse && (marker === "#" || marker === "^")) openBlocks.push(tag);
+		if (marker !== "/") continue;
+
+		if (block === undefined)
+			return { line, reason: `{{/${name}}} closes no block; remove it, or add {{#${name} ...}}` };
+		if (block.name !== name) {
+			const advice = `add {{/${block.name}}}, or correct the name`;
+			return describeUnclosed(block, `{{#${block.name}}} is not closed before {{/${name}}} on line ${line}; ${advice}`);
+		}
+		openBlocks.pop();
+	}
+
+	const block = openBlocks.at(-1);
+	return block && describeUnclosed(block, `{{#${block.name}}} is never closed; add {{/${block.name}}}`);
+}
+
+/** Returns the reason why a block's helper cannot be used without `#`. */
+export function describeMissingHash(name: string): string {
+	return `${name} opens a block; write {{#${name} ...}} and close it with {{/${name}}}`;
+}
+
+function goSyntax(advice: string): string {
+	return `this is Go's template syntax, but the template is read as Handlebars; ${advice}, or name the file .ctmpl`;
+}
+
+function findMistakeInTag({ marker, name, code }: Tag): string | undefined {
+	const withoutBlockParameters = code.replace(/\bas\s+\|[^|]*\|?/, "");
+	const hasArguments = /\S\s+\S/.test(code);
+	if (marker === "" && blockOnlyHelpers.has(name) && hasArguments) return describeMissingHash(name);
+
+	const [, goAdvice] = goConstructs.find(([pattern]) => pattern.test(withoutBlockParameters)) ?? [];
+	if (goAdvice !== undefined) return goSyntax(goAdvice);
+
+	const openCount = code.split("(").length - code.split(")").length;
+	if (openCount === 0) return undefined;
+	return `${openCount > 0 ? "a closing" : "an opening"} parenthesis is missing`;
+}
+
+/** Yields the tags of a text. If a tag does not end, the last element is the mistake. */
+function* readTags(text: string): Generator<Tag | Mistake> {
+	const starts = new RegExp(tagStarts);
+	let line = 1;
+	let countedUpTo = 0;
+
+	for (let match = starts.exec(text); match !== null; match = starts.exec(text)) {
+		const opening = match[1];
+		if (opening === undefined) continue;
+
+		line += text.slice(countedUpTo, match.index).split("\n").length - 1;
+		countedUpTo = match.index;
+
+		tagContent.lastIndex = starts.lastIndex;
+		const content = tagContent.exec(text)?.[0] ?? "";
+		const end = starts.lastIndex + content.length;
+		const isTriple = opening.replace("~", "") === "{{{";
+		const isClosed = (isTriple ? /^\}~?\}\}/ : /^\}\}/).test(text.slice(end, end + 4));
+		if (!isClosed || content.startsWith("!--")) {
+			yield { line, reason: explainUnclosedTag(text.slice(starts.lastIndex), isTriple) };
+			return;
+		}
+
+		const code = content.replace(literals, "_").replace(/~$/, "");
+		const [, marker = "", name = ""] = /^([#^/]?)[*>]?\s*([^\s~]*)/.exec(content) ?? [];
+		yield { line, marker, name, code };
+		starts.lastIndex = end;
+	}
+}
+
+/** `rest` is the text after the tag's opening braces. */
+function explainUnclosedTag(rest: string, isTriple: boolean): string {
+	if (rest.startsWith("!--")) return "a comment is not closed; add --}}";
+	if (rest.startsWith("/*")) return goSyntax("write a comment as {{! text }}");
+
+	// If the braces are in place, then a string without an end has swallowed them.
+	const [firstLine = ""] = rest.split("\n", 1);
+	const [, content] = /^(.*?)\}\}/.exec(firstLine) ?? [];
+	const hasUnpairedQuote = content !== undefined && /^[^{]*["']/.test(content.replace(literals, "_"));
+	if (hasUnpairedQuote) return "a string has no closing quote";
+
+	return `a tag is not closed; add ${isTriple ? "}}}" : "}}"}, or write \\{{ to print the braces`;
+}
