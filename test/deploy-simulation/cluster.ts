@@ -11,8 +11,8 @@ export const route = "http://shop.test";
 const address = parseRouteAddress(route);
 const holdMs = 15_000;
 const probeMs = 10_000;
-/** Visitors give up after this time. */
-const patienceMs = 20_000;
+/** Visitors give up on a container after this time, unless they have a patience of their own. */
+const patienceMsDefault = 20_000;
 /** A change to the record reaches the balancers after this delay. */
 const lagMs = 60;
 
@@ -30,6 +30,10 @@ export class ClusterModel {
 	progress: DeploymentProgress | undefined;
 	/** The result of each visit, and the version that served it. */
 	readonly visits: { readonly isFailed: boolean; readonly version?: number }[] = [];
+	/** The longest time that a visitor has waited, with or without a response. */
+	longestWaitMs = 0;
+	/** The result of each upload that has ended. */
+	readonly uploads: { readonly isLost: boolean }[] = [];
 	readonly #clock: Clock;
 	readonly #counts = new Map<string, TrafficCounts>();
 	readonly #probes = new Map<string, InstanceProbe>();
@@ -53,7 +57,7 @@ export class ClusterModel {
 	listRoutes = (own: StatusRoute): readonly StatusRoute[] => [own];
 	/** The addresses that the command has removed. */
 	readonly forgotten: string[] = [];
-	readonly #uploadedBytes = new Map<string, number>();
+	readonly #openUploads = new Set<{ readonly key: string; bytes: number }>();
 
 	constructor(dockers: readonly DockerModel[], clock: Clock) {
 		this.dockers = dockers;
@@ -117,21 +121,31 @@ export class ClusterModel {
 			this.#counts.set(key, addCounts(this.#counts.get(key) ?? noCounts, { ...noCounts, ...added }));
 	}
 
-	async visit(path: string): Promise<void> {
+	/** Sends one request. A visitor without `patienceMs` waits for as long as the balancer holds it. */
+	async visit(path: string, patienceMs?: number): Promise<void> {
+		const startMs = this.#clock.monotonicMs();
+		await this.#route(path, patienceMs === undefined ? undefined : startMs + patienceMs);
+		this.longestWaitMs = Math.max(this.longestWaitMs, this.#clock.monotonicMs() - startMs);
+	}
+
+	async #route(path: string, leavesAtMs: number | undefined): Promise<void> {
+		const hasLeft = () => this.#clock.monotonicMs() >= (leavesAtMs ?? Infinity);
 		this.#count([route], { Requests: 1 });
 
-		while (this.#isHeld()) await pause(200, this.#clock);
+		while (this.#isHeld() && !hasLeft()) await pause(200, this.#clock);
 		for (let waitedMs = 0; waitedMs <= holdMs; waitedMs += 1_000) {
+			if (hasLeft()) return void this.visits.push({ isFailed: true });
+
 			const listening = this.#inRotation().filter(({ docker, container }) => docker.listens(container));
 			const chosen = listening[this.#turn++ % listening.length];
-			if (chosen !== undefined) return this.#serve(chosen, path);
+			if (chosen !== undefined) return this.#serve(chosen, path, leavesAtMs);
 			await pause(1_000, this.#clock);
 		}
 		this.#count([route], { Responses: 1, ServerErrors: 1 });
 		this.visits.push({ isFailed: true });
 	}
 
-	async #serve({ docker, container, key }: Routed, path: string): Promise<void> {
+	async #serve({ docker, container, key }: Routed, path: string, leavesAtMs: number | undefined): Promise<void> {
 		const status = docker.respond(container, path);
 		this.#count([key], { Requests: 1 });
 		this.visits.push({ isFailed: status !== 200, version: container.image.version });
@@ -141,21 +155,26 @@ export class ClusterModel {
 			return this.#count([key, route], { Responses: 1, ResponseMs: 10, SlowestMs: 10, ...errors });
 		}
 		this.#count([key], { Open: 1, Waiting: 1 });
-		await pause(patienceMs, this.#clock);
+		await pause(leavesAtMs === undefined ? patienceMsDefault : leavesAtMs - this.#clock.monotonicMs(), this.#clock);
 		this.#count([key], { Open: -1, Waiting: -1 });
 	}
 
 	/** Sends a body for `sendSeconds`, and gets its response after `totalSeconds`. Returns the seconds that it lasted. */
-	async upload(sendSeconds: number, totalSeconds: number): Promise<number> {
-		const { docker, container, key } = this.#inRotation()[0] as Routed;
+	async upload(sendSeconds: number, totalSeconds: number, bytesPerSecond = 1): Promise<number> {
+		while (this.#isHeld()) await pause(200, this.#clock);
+		const { container, key } = this.#inRotation()[0] as Routed;
+		const { startedMs } = container;
+		const upload = { key, bytes: 0 };
+		this.#openUploads.add(upload);
 		this.#count([key], { Requests: 1, Open: 1, Waiting: 1 });
 
 		let seconds = 0;
-		for (; seconds < totalSeconds && docker.running().includes(container); seconds++) {
-			this.#uploadedBytes.set(key, 1 + Math.min(seconds, sendSeconds));
+		for (; seconds < totalSeconds && container.status === "running" && container.startedMs === startedMs; seconds++) {
+			upload.bytes = bytesPerSecond * (1 + Math.min(seconds, sendSeconds));
 			await pause(1_000, this.#clock);
 		}
-		this.#uploadedBytes.delete(key);
+		this.#openUploads.delete(upload);
+		this.uploads.push({ isLost: seconds < totalSeconds });
 		this.#count([key], { Responses: 1, Open: -1, Waiting: -1 });
 		return seconds;
 	}
@@ -198,7 +217,7 @@ export class ClusterModel {
 				const isLocal = docker.node === node && this.#isHealthy(instance);
 				return {
 					...{ ID: id, Node: docker.node, InRotation: inRotation.includes(key), Ejected: false, Counts: counts(key) },
-					UploadedBytes: this.#uploadedBytes.get(key) ?? 0,
+					UploadedBytes: [...this.#openUploads].reduce((sum, each) => sum + (each.key === key ? each.bytes : 0), 0),
 					Role: this.#gate(instance)?.Role ?? ("none" as const),
 					...(isLocal && !this.#maintenance.has(container) && { Reachable: docker.listens(container) }),
 					...(docker.node === node && token && { Probe: this.#probe(instance, token) }),

@@ -92,23 +92,28 @@ export class ComposeModel {
 	}
 
 	#describe({ name, image, definition, sources }: Service) {
-		const { environment = {}, volumes = [] } = definition;
+		const { environment = {}, volumes = [], network_mode } = definition;
 		const Mounts = volumes.map(({ type, target }) => ({ Type: type, Source: sources.get(target), Target: target }));
+
+		// Compose chooses the first container of the service whose network is shared.
+		const [owner] = this.#docker.all.filter((each) => network_mode === `service:${serviceOf(each)}`);
+		const NetworkMode = owner === undefined ? "default" : `container:${owner.id}`;
 
 		return {
 			Image: image,
 			Hostname: "",
+			...this.#docker.findImage(image)?.Config,
 			Env: Object.entries(environment).map((pair) => pair.join("=")),
 			Labels: {
 				"com.docker.compose.project": this.#project.name,
 				"com.docker.compose.service": name,
-				hash: JSON.stringify([image, environment, Mounts]),
+				hash: JSON.stringify([image, environment, Mounts, NetworkMode]),
 			},
 			...("healthcheck" in definition && {
 				Healthcheck: { Test: ["CMD", "check"], ...(definition.healthcheck as object) },
 			}),
 			HostConfig: {
-				NetworkMode: "default",
+				NetworkMode,
 				PidMode: "",
 				IpcMode: "",
 				Mounts,

@@ -7,12 +7,17 @@ import { DiscoError } from "../../lib/errors.ts";
  * With `converts`, it writes to its log for 100 seconds before it listens, and with `migrates` it listens meanwhile.
  * With `unhealthy`, it listens, but fails its health check. With `crashes-later`, it exits after it has listened. With
  * `killed`, the kernel ends it before that. A program that listens logs Docker's health checks.
+ * With `converts-silently`, it needs 150 seconds, and its log shows no progress. With `retries`, it never listens, but
+ * its log looks like a conversion's.
  */
 export type Behaviour =
 	| "good"
 	| "slow"
 	| "very-slow"
 	| "converts"
+	| "converts-silently"
+	| "never-listens"
+	| "retries"
 	| "migrates"
 	| "crashes"
 	| "crashes-later"
@@ -30,6 +35,7 @@ export interface ImageModel {
 	readonly role: "web" | "worker" | "job" | "database" | "nginx";
 	readonly behaviour: Behaviour;
 	readonly version: number;
+	readonly Config?: { readonly Volumes: Readonly<Record<string, object>> };
 }
 
 export interface ContainerModel {
@@ -53,7 +59,14 @@ export interface ContainerModel {
 const callMs = 5;
 const checkMs = 50;
 const conversionMs = 100_000;
-const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, "very-slow": 150_000, converts: conversionMs };
+const startTimesMs: Partial<Record<Behaviour, number>> = {
+	slow: 20_000,
+	"very-slow": 150_000,
+	converts: conversionMs,
+	"converts-silently": 150_000,
+	"never-listens": Infinity,
+	retries: Infinity,
+};
 const exitTimesMs: Partial<Record<Behaviour, number>> = { crashes: 700, killed: 1_000, "crashes-later": 6_250 };
 
 export const serviceOf = ({ description }: ContainerModel): string => description.Labels["com.docker.compose.service"];
@@ -64,6 +77,8 @@ export class DockerModel {
 	readonly all: ContainerModel[] = [];
 	readonly names = new Map<string, ImageModel>();
 	missingPaths: readonly string[] = [];
+	/** Whether the application returns 500 while no database listens. */
+	needsDatabase = false;
 	/** Called before a container starts. */
 	onStart = (_container: ContainerModel) => {};
 	/** Called before a running container is stopped. */
@@ -105,9 +120,10 @@ export class DockerModel {
 	#log(container: ContainerModel): readonly LogLine[] {
 		const { image, startedMs, checksMs } = container;
 		const startMs = this.#clock.nowMs() - this.#clock.monotonicMs() + startedMs;
-		const stepsMs = Array.from({ length: conversionMs / 4_000 }, (_, step) => startMs + 4_000 * step + 300);
+		const loggedMs = image.behaviour === "retries" ? this.#clock.monotonicMs() - startedMs : conversionMs;
+		const stepsMs = Array.from({ length: loggedMs / 4_000 }, (_, step) => startMs + 4_000 * step + 300);
 
-		const converts = ["converts", "migrates"].includes(image.behaviour);
+		const converts = ["converts", "migrates", "retries"].includes(image.behaviour);
 		const steps = stepsMs.map((atMs, step) => ({ atMs, text: converts ? `step ${step}` : "waiting for the database" }));
 		const requests = checksMs.map((endMs) => ({ atMs: endMs - checkMs / 2, text: `${endMs} GET /health` }));
 		return this.listens(container) ? [...(converts ? steps : []), ...requests].sort((a, b) => a.atMs - b.atMs) : steps;
@@ -143,6 +159,9 @@ export class DockerModel {
 			const response = upstream === undefined ? "refused" : this.respond(upstream, path);
 			return response === "refused" ? 502 : response;
 		}
+
+		const isDatabase = (other: ContainerModel) => other.image.role === "database" && this.listens(other);
+		if (this.needsDatabase && !this.all.some(isDatabase)) return 500;
 		if (behaviour === "page") return path === "/" ? 200 : 500;
 		if (behaviour === "page-hangs") return path === "/" ? 200 : "hangs";
 		return behaviour === "hangs" ? behaviour : Number(behaviour) || 200;
@@ -183,10 +202,12 @@ export class DockerModel {
 		const exitCode = behaviour === "killed" ? 137 : Number(role !== "job");
 		if (exitMs === undefined) return;
 
-		this.#whileRunning(container, exitMs, () => {
-			this.#exit(container, exitCode);
-			if (container.description.HostConfig.RestartPolicy.Name !== "no") this.#scheduleRestart(container);
-		});
+		this.#whileRunning(container, exitMs, () => this.exitByItself(container, exitCode));
+	}
+
+	exitByItself(container: ContainerModel, exitCode: number): void {
+		this.#exit(container, exitCode);
+		if (container.description.HostConfig.RestartPolicy.Name !== "no") this.#scheduleRestart(container);
 	}
 
 	#exit(container: ContainerModel, exitCode: number): void {

@@ -3,6 +3,7 @@ import type { Report } from "../../cli/commands/deploy/output.ts";
 import { fakeRandom } from "../../lib/env/testing/fake-random.ts";
 import { type Excuse, ExcuseCounts } from "../support/excuses.ts";
 import { isExploring } from "../support/long.ts";
+import { describeShape, pinOutcomes } from "./outcomes.ts";
 import { pick, randomShape, type Shape, type Version } from "./shapes.ts";
 import { type Interruption, World } from "./world.ts";
 
@@ -139,6 +140,7 @@ async function checkKilled(world: World, scenario: Scenario): Promise<void> {
 
 	// Compose alone leaves nginx with the old addresses, and leaves an orphan behind for a renamed service.
 	const isCompose = !shape.hasNginx && !version.isRenamed && Math.round(interruption?.afterMs ?? 0) % 2 === 0;
+	if (isCompose) world.title += ", ending with docker compose up";
 	if (isCompose) await world.composeUp(fixed);
 	else expect((await world.deploy(fixed))?.Outcome).toBe("deployed");
 	await world.wait(31_000);
@@ -155,6 +157,7 @@ test.each(batches)("the three invariants hold from seed %i", async (start = 0, l
 	for (let seed = start; seed < start + length; seed++) {
 		const scenario = drawScenario(seed);
 		const world = new World(scenario.shape);
+		world.title = `seed ${seed} (${describeShape(scenario.shape)})`;
 		await play(world, scenario).catch((error: Error) => {
 			const line = /invariants\.test\.ts:\d+/.exec(error.stack ?? "")?.[0];
 			violations.push(`SIM_SEED=${seed}: ${error.message} (${line}) after: ${world.lines.at(-1)}`);
@@ -720,3 +723,6 @@ test("a one-off service needs no restart policy on its first deployment", async 
 	const world = await runningWorld({ restarts: true, hasMigration: true, ignoresMigration: true });
 	expect(world.lines.filter((line) => line.includes("restart policy"))).toEqual([]);
 });
+
+// Other seeds have other outcomes.
+if (!isExploring && !onlySeed && !process.env["SIM_SEEDS"]) pinOutcomes("invariants.txt");

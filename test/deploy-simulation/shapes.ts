@@ -23,6 +23,10 @@ export interface Shape {
 	/** Whether the application omits the database from its `depends_on`. */
 	readonly hidesDatabase?: boolean;
 	readonly needsHealthyDatabase?: boolean;
+	/** Whether the application fails without its database, which cannot open newer or half-converted files. */
+	readonly hasStrictDatabase?: boolean;
+	/** Whether another container uses the application's network. */
+	readonly hasSidecar?: boolean;
 	readonly startsFirst: boolean;
 	/** Whether each version reuses the previous version's image name. */
 	readonly movesTag: boolean;
@@ -35,6 +39,8 @@ export interface Version {
 	readonly database?: Behaviour;
 	readonly isRenamed?: boolean;
 	readonly isDatabaseRenamed?: boolean;
+	/** Whether the database's image declares its `VOLUME` one directory higher, as PostgreSQL 18 does. */
+	readonly movesVolume?: boolean;
 	readonly directory?: string;
 	readonly setting?: string;
 }
@@ -58,7 +64,8 @@ export function describeProject(shape: Shape, version: Version) {
 	const image = (role: ImageModel["role"], number: number, behaviour: Behaviour = "good") => {
 		const name = `${role}:${shape.movesTag ? "latest" : number}`;
 		const Id = `sha256:${Buffer.from(`${number}${role}`).toString("hex").padEnd(64, "0")}`;
-		registry.set(name, { Id, role, behaviour, version: number });
+		const Volumes = { [version.movesVolume ? "/db" : "/db/data"]: {} };
+		registry.set(name, { Id, role, behaviour, version: number, ...(role === "database" && { Config: { Volumes } }) });
 		return { image: name, pull_policy: "always" };
 	};
 
@@ -97,6 +104,12 @@ export function describeProject(shape: Shape, version: Version) {
 	if (shape.hasMigration) services["migrate"] = image("job", number);
 	if (shape.hasWorker) services["worker"] = { ...image("worker", number), depends_on: { ...depends_on } };
 	if (shape.hasWorker && shape.hasNginx) Object.assign(depends_on, { worker: { condition: "service_started" } });
+	if (shape.hasSidecar)
+		services["sidecar"] = {
+			...image("worker", 1),
+			network_mode: "service:web",
+			depends_on: { web: { condition: "service_started", restart: true } },
+		};
 	if (shape.hasNginx)
 		services["front"] = {
 			...image("nginx", 1),
@@ -106,7 +119,7 @@ export function describeProject(shape: Shape, version: Version) {
 	if (shape.hasDatabase)
 		services[databaseName] = {
 			...image("database", database === undefined ? 1 : number, database),
-			volumes: [{ type: "bind", source: `${directory}/db`, target: "/data" }],
+			volumes: [{ type: "bind", source: `${directory}/db`, target: "/db/data" }],
 			...supervision,
 		};
 

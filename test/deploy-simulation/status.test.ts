@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { deployError } from "../../cli/commands/deploy/errors.ts";
 import type { StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
+import { pinOutcomes } from "./outcomes.ts";
 import { good, runningWorld } from "./running-world.ts";
 import type { World } from "./world.ts";
 
@@ -105,3 +106,5 @@ test("a rollback that is killed while it waits for a certificate keeps its targe
 	await world.deploy(good(2), { isRollback: true });
 	expect(world.versions()).toEqual([1]);
 });
+
+pinOutcomes("status.txt");

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { pinOutcomes } from "./outcomes.ts";
 import { good, runningWorld } from "./running-world.ts";
 
 const patient = { hasUploads: true, stopGracePeriod: "60s" };
@@ -26,3 +27,5 @@ test.each([
 	await world.deploy(good(2), { isRollback });
 	expect(world.lines.join("\n")).toMatch(new RegExp(`still open after ${limit}\\b`));
 });
+
+pinOutcomes("uploads.txt");

@@ -20,7 +20,7 @@ export interface Interruption {
 	readonly afterMs: number;
 }
 
-interface CommandOptions extends Partial<UserOptions> {
+export interface CommandOptions extends Partial<UserOptions> {
 	readonly isRollback?: boolean;
 	readonly timeoutMs?: number;
 	/** The hosts that the command lists with -H (default: all). */
@@ -28,8 +28,21 @@ interface CommandOptions extends Partial<UserOptions> {
 	readonly interruption?: Interruption | undefined;
 }
 
+/** A command that has ended. It has no report if it was killed. */
+export interface Command {
+	readonly version: Version;
+	readonly options: CommandOptions;
+	readonly report: Report | undefined;
+	readonly durationMs: number;
+}
+
 /** Hosts with one project, on which the real planner and steps run. */
 export class World {
+	/** Called for each new world, so that its outcome can be recorded. */
+	static onCreated = (_world: World) => {};
+	/** Distinguishes this world from the others of its test. */
+	title: string | undefined;
+	readonly commands: Command[] = [];
 	readonly clock = new FakeClock();
 	readonly dockers: readonly DockerModel[];
 	readonly cluster: ClusterModel;
@@ -37,21 +50,28 @@ export class World {
 	/** Describes each step that has put data at risk. */
 	readonly dataRisks: string[] = [];
 	readonly #shape: Shape;
+	#hasVisitors = true;
 
 	constructor(shape: Shape) {
 		this.#shape = shape;
 		this.dockers = Array.from({ length: shape.hosts }, (_, at) => new DockerModel(`m${at + 1}`, this.clock));
 		this.cluster = new ClusterModel(this.dockers, this.clock);
 		for (const docker of this.dockers) this.#guardData(docker);
+		World.onCreated(this);
 	}
 
 	#guardData(docker: DockerModel): void {
 		const sources = new Map<string, string>();
 		let newestDatabase = 0;
+		let isHalfConverted = false;
+		docker.needsDatabase = this.#shape.hasStrictDatabase ?? false;
 
 		docker.onStop = (container) => {
-			if (container.image.behaviour === "converts" && !docker.listens(container))
-				this.dataRisks.push(`${container.name} is stopped during its conversion`);
+			const { role, behaviour } = container.image;
+			if (!["converts", "converts-silently"].includes(behaviour) || docker.listens(container)) return;
+
+			this.dataRisks.push(`${container.name} is stopped during its conversion`);
+			isHalfConverted ||= role === "database";
 		};
 
 		docker.onStart = (container) => {
@@ -70,19 +90,37 @@ export class World {
 
 			if (role !== "database") return;
 			if (version < newestDatabase) this.dataRisks.push(`${container.name} opens the files of a newer version`);
+			if (container.image.Config?.Volumes["/db"]) this.dataRisks.push(`${container.name} starts without its data`);
+			if (this.#shape.hasStrictDatabase && (isHalfConverted || version < newestDatabase))
+				container.image = { ...container.image, behaviour: "crashes" };
+
 			// Only `crashes` refuses the files. Every other version changes them, even if it exits later.
 			if (container.image.behaviour !== "crashes") newestDatabase = Math.max(newestDatabase, version);
 		};
 	}
 
-	/** Starts sending visitors. By default, three out of four request a page that no probe checks. */
-	sendVisitors(perSecond: number, choosePath = (count: number): string => (count % 4 === 0 ? "/" : "/page")): void {
+	/**
+	 * Starts sending visitors. By default, three out of four request a page that no probe checks. They take turns with
+	 * the patiences.
+	 */
+	sendVisitors(
+		perSecond: number,
+		choosePath = (count: number): string => (count % 4 === 0 ? "/" : "/page"),
+		patiencesMs: readonly number[] = [],
+	): void {
 		let count = 0;
 		const next = () => {
-			void this.cluster.visit(choosePath(++count));
+			if (!this.#hasVisitors) return;
+			// The shift after every fourth visitor lets each patience meet each path.
+			const patienceMs = patiencesMs[(count + Math.floor(count / 4)) % patiencesMs.length];
+			void this.cluster.visit(choosePath(++count), patienceMs);
 			this.clock.after(1_000 / perSecond, next);
 		};
 		if (perSecond > 0) next();
+	}
+
+	stopVisitors(): void {
+		this.#hasVisitors = false;
 	}
 
 	/** Returns the versions of the running containers of the application. */
@@ -107,10 +145,8 @@ export class World {
 	}
 
 	/** Returns undefined if the command was killed. */
-	async deploy(
-		version: Version,
-		{ isRollback, nodes, interruption, timeoutMs, ...choices }: CommandOptions = {},
-	): Promise<Report | undefined> {
+	async deploy(version: Version, options: CommandOptions = {}): Promise<Report | undefined> {
+		const { isRollback, nodes, interruption, timeoutMs, ...choices } = options;
 		const { clock, cluster } = this;
 		const { project, registry } = describeProject(this.#shape, version);
 		const [aborted, killed] = [new AbortController(), new AbortController()];
@@ -201,6 +237,7 @@ export class World {
 		timer.cancel();
 		cluster.endSession();
 		if (report !== undefined) print(report.Text);
+		this.commands.push({ version, options, report, durationMs: clock.monotonicMs() - session.startMs });
 		return report;
 	}
 
