@@ -1,7 +1,7 @@
 import { listReadings, recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
 import { type Baseline, usualTraffic } from "../../cli/commands/deploy/steps/baseline.ts";
 import { RouteTraffic } from "../../cli/commands/deploy/steps/route-traffic.ts";
-import type { SimulatedSite } from "../../template/balancer/traffic/testing/simulated-site.ts";
+import type { RecordedSite } from "./outcomes.ts";
 
 const monitorMs = 10_000;
 const startSeconds = 4;
@@ -10,7 +10,14 @@ const startSeconds = 4;
  * Replaces the instances of a site, and judges their requests as `disco deploy` does. It sends no probe. Returns the
  * reason for a rollback, if any.
  */
-export async function deploy(site: SimulatedSite, onSwitch: () => void): Promise<string | undefined> {
+export async function deploy(site: RecordedSite, onSwitch: () => void): Promise<string | undefined> {
+	const startMs = site.clock.monotonicMs();
+	const failure = await replaceAndWatch(site, onSwitch);
+	site.deployment = { failure, durationMs: site.clock.monotonicMs() - startMs };
+	return failure;
+}
+
+async function replaceAndWatch(site: RecordedSite, onSwitch: () => void): Promise<string | undefined> {
 	const now = () => site.clock.monotonicMs();
 	const view = () => {
 		const report = { Balancers: [{ Node: "m1", Routes: [site.readTraffic()] }], Silent: [] };

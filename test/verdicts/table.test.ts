@@ -1,9 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { type Application, type Reply, SimulatedSite } from "../../template/balancer/traffic/testing/simulated-site.ts";
+import type { Application, Reply, SimulatedSite } from "../../template/balancer/traffic/testing/simulated-site.ts";
 import { deploy } from "./deployment.ts";
+import { pinOutcomes, RecordedSite } from "./outcomes.ts";
 
-// Every harmless visitor meets every fault, and none, on a quiet and a busy site.
+// Every harmless visitor meets every fault, and none, on a quiet and a busy site. A test without an expectation has
+// only its line in golden/table.txt, where bad outcomes are pinned too.
 
 const error: Reply = { status: 500 };
 const hang: Reply = { status: 200, ms: Infinity };
@@ -80,7 +82,7 @@ describe.each([
 		}
 
 		function startSite() {
-			const site = new SimulatedSite(application(), 1);
+			const site = new RecordedSite(application(), 1);
 			const stopUsers = site.every(pageEveryMs, (round) => {
 				for (const path of page) site.visit(`user ${round % 5}`, path, round % 4 === 0 ? 35_000 : 8_000);
 			});
@@ -96,8 +98,9 @@ describe.each([
 			expect(site.verdicts).toEqual([]);
 		});
 
-		for (const users of visitor?.needsBaseline ? [] : ["stay", "have left"])
-			it(`a good version stays if that visitor returns during the watch, and the users ${users}`, async () => {
+		const returnVerb = visitor?.needsBaseline ? "is judged" : "stays";
+		for (const users of ["stay", "have left"])
+			it(`a good version ${returnVerb} if that visitor returns during the watch, and the users ${users}`, async () => {
 				const { site, stopUsers, leave } = startSite();
 				await site.run(6);
 				leave();
@@ -106,9 +109,9 @@ describe.each([
 				if (users === "have left") stopUsers();
 				await site.run(120);
 
-				expect(await deploy(site, () => site.clock.after(4_500, () => arrive(site)))).toBeUndefined();
+				const failure = await deploy(site, () => site.clock.after(4_500, () => arrive(site)));
 				await site.run(60);
-				expect(site.verdicts).toEqual([]);
+				if (!visitor?.needsBaseline) expect([failure, site.verdicts]).toEqual([undefined, []]);
 			});
 
 		describe.each(Object.entries(faults))("if %s", (_, fault) => {
@@ -127,20 +130,21 @@ describe.each([
 
 			// A known issue: 4xx responses decide nothing on a route that already had many.
 			const isRefused = visitor !== undefined && Math.floor(visitor.reply.status / 100) === 4;
-			if (isRefused && fault === faults["every user is refused"]) return;
+			const isKnownIssue = isRefused && fault === faults["every user is refused"];
 
-			it("the version is rolled back", async () => {
+			it(isKnownIssue ? "the version is judged" : "the version is rolled back", async () => {
 				const { site } = startSite();
 				await site.run(70);
 
-				expect(await deploy(site, () => Object.assign(site, { application: application(fault) }))).toBeDefined();
+				const failure = await deploy(site, () => Object.assign(site, { application: application(fault) }));
+				if (!isKnownIssue) expect(failure).toBeDefined();
 			});
 		});
 	});
 });
 
 it("one slow response does not excuse a later hang whose clients give up sooner", async () => {
-	const site = new SimulatedSite((path) => ({ status: 200, ms: path === "/export" ? 7_000 : 10 }), 1);
+	const site = new RecordedSite((path) => ({ status: 200, ms: path === "/export" ? 7_000 : 10 }), 1);
 	site.visit("ada", "/export");
 	site.every(1_000, (round) => {
 		for (const path of ["/", "/api"]) site.visit(`user ${round % 5}`, path, 8_000);
@@ -157,7 +161,7 @@ it.each([
 	[25_000, undefined],
 	[Infinity, expect.stringContaining("unanswered")],
 ])("five requests of %d ms arrive at a route that has never had a slow one", async (ms, failure) => {
-	const site = new SimulatedSite((path) => ({ status: 200, ms: path === "/poll" ? ms : 10 }), 1);
+	const site = new RecordedSite((path) => ({ status: 200, ms: path === "/poll" ? ms : 10 }), 1);
 	site.every(2_000, () => site.visit("ada", "/"));
 	await site.run(70);
 
@@ -168,7 +172,7 @@ it.each([
 });
 
 it("a version that refuses its users fails, even if no page was loaded while it started", async () => {
-	const site = new SimulatedSite(() => ({ status: 200 }), 1);
+	const site = new RecordedSite(() => ({ status: 200 }), 1);
 	site.every(7_000, () => {
 		for (const path of [...page, ...page]) site.visit("ada", path);
 	});
@@ -181,7 +185,7 @@ describe("with random visitors", () => {
 	/** Starts five users, who together send a request every two seconds on average. */
 	function startQuietSite(application: Application, visit: (site: SimulatedSite, user: string, draw: number) => void) {
 		const random = fakeRandom(1);
-		const site = new SimulatedSite(application, 1);
+		const site = new RecordedSite(application, 1);
 		site.every(500, () => {
 			if (random.next() < 0.25) visit(site, `user ${Math.floor(5 * random.next())}`, random.next());
 		});
@@ -219,3 +223,43 @@ describe("with random visitors", () => {
 		expect(site.verdicts).toEqual([]);
 	});
 });
+
+describe.each([2, 3, 8, 35])("with callers who give up after %d s", (patienceSeconds) => {
+	const slow: Reply = { status: 200, ms: 4_000 };
+	const accounts = Array.from({ length: 20 }, (_, account) => `/hooks/account-${account}`);
+
+	describe.each([
+		["an API with three paths hangs", ["/api/me", "/api/orders", "/api/news"], { status: 200 }, hang],
+		["/graphql hangs", ["/graphql"], { status: 200 }, hang],
+		["a webhook with one path always takes 4 s", ["/hook"], slow, slow],
+		["a webhook with a path for each account always takes 4 s", accounts, slow, slow],
+	])("if %s", (_, paths, before, after) => {
+		const application =
+			(reply: Reply): Application =>
+			(path) =>
+				path === "/" ? { status: 200 } : reply;
+
+		async function startSite() {
+			const site = new RecordedSite(application(before), 1);
+			site.every(4_000, () => site.visit("ada", "/"));
+			site.every(500, (round) =>
+				site.visit(`caller ${round % 5}`, paths[round % paths.length] ?? "", 1_000 * patienceSeconds),
+			);
+			await site.run(70);
+			return site;
+		}
+
+		it("the status is judged", async () => {
+			const site = await startSite();
+			site.application = application(after);
+			await site.run(120);
+		});
+
+		it("the version is judged", async () => {
+			const site = await startSite();
+			await deploy(site, () => Object.assign(site, { application: application(after) }));
+		});
+	});
+});
+
+pinOutcomes("table.txt");

@@ -45,6 +45,8 @@ export class SimulatedSite {
 	readonly clock = new FakeClock();
 	readonly events: RouteEvent[] = [];
 	failures = 0;
+	/** The longest time that a visitor has waited, with or without a response. */
+	longestWaitMs = 0;
 	/** Records each change of `verdict`, with its time. */
 	readonly verdicts: { readonly verdict: string; readonly atMs: number }[] = [];
 	probes = 0;
@@ -149,6 +151,7 @@ export class SimulatedSite {
 		for (const row of rows) row.open++;
 
 		const end = (durationMs: number, symptom: Symptom | undefined) => {
+			this.longestWaitMs = Math.max(this.longestWaitMs, durationMs);
 			if (symptom !== undefined) this.#log({ client, path, server: name, durationMs }, symptom);
 		};
 		const durationMs = Math.min(this.application(path, port - 1, false).ms ?? 10, patienceMs);

@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import type { BriefServiceSummary, RouteReport, Verdict } from "../../lib/api/index.ts";
+import type { Facts } from "../../lib/api/verdict/facts.ts";
+import { describeStatus, judge } from "./status.ts";
+
+/** Returns the facts of a service whose first `deadCount` instances fail their checks. */
+function withDead(name: string, deadCount: number, InstanceCount: number): Partial<Facts> {
+	const unhealthy = Array.from({ length: deadCount }, (_, at) => ({
+		...{ Node: "n1", CheckID: `http-${at + 1}`, Name: "http", Status: "critical" as const, Notes: "" },
+		...{ ServiceID: `${name}-${at + 1}`, ServiceName: name, Output: "connection refused" },
+	}));
+
+	const counts = { InstanceCount, InstancesCritical: deadCount, InstancesWarning: 0, InstancesMaintenance: 0 };
+	const summary = { Name: name, Status: "critical", Reason: "connection refused", ...counts };
+	return { unhealthy, summaries: [summary as BriefServiceSummary] };
+}
+
+const Traffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
+const Problem = "connection refused";
+const notListening: RouteReport = {
+	...{ Address: "shop.test", Service: "shop-web", State: "down", Cause: "unreachable", Ready: 0, Total: 1 },
+	...{ Problems: [Problem], Options: [], Traffic },
+	Instances: [{ ID: "n1:shop-web-1:80", Node: "n1", Address: "", State: "ready", Reachable: false, Problem, Traffic }],
+};
+
+/** Returns the record of a deployment that replaces these containers. */
+const replacing = (...ids: string[]) =>
+	new Map([["shop", { Author: "ci", Since: "2026-01-01T00:00:00Z", Pending: { "web@n1": ids } }]]);
+
+const scenarios: Readonly<Record<string, () => Verdict>> = {
+	"one replica of three is dead": () => judge(withDead("shop", 1, 3)),
+	"all three replicas are dead": () => judge(withDead("shop", 3, 3)),
+	"a primary is dead, and its replica in the same service lives": () => judge(withDead("db", 1, 2)),
+	"a route does not listen yet in its first deployment": () =>
+		judge({ runningDeployments: replacing() }, [notListening]),
+	"a route does not listen after its first deployment was killed": () =>
+		judge({ deployments: replacing() }, [notListening]),
+	"a route does not listen in a later deployment": () =>
+		judge({ runningDeployments: replacing("3f9a1c2b4d5e") }, [notListening]),
+};
+
+test("the levels of the status match their golden file", async () => {
+	const lines = Object.entries(scenarios).map(([name, play]) => {
+		const verdict = play();
+		const [first] = verdict.Problems.filter(({ IsDetail }) => !IsDetail);
+		return `${name} | ${describeStatus(verdict)} | ${first?.Text} | ${first?.Advice}\n`;
+	});
+
+	await expect(lines.join("")).toMatchFileSnapshot("golden/levels.txt");
+});
