@@ -31,7 +31,8 @@ function toNodeDetail(node: CatalogNode | undefined): NodeDetailRecord {
 		Service: service.Service,
 		Tags: sortedStrings(service.Tags),
 		Meta: service.Meta ?? undefined,
-		Port: service.Port,
+		// The API omits port 0.
+		Port: service.Port ?? 0,
 		Address: service.Address,
 		EnableTagOverride: service.EnableTagOverride,
 	}));

@@ -168,7 +168,8 @@ function toInstanceRecord({ Node: node, Service: service, Checks: checks }: Serv
 		Tags: sortedStrings(service.Tags),
 		Checks: checks.map(toCheckRecord),
 		Status: worstStatus(checks),
-		Port: service.Port,
+		// The API omits port 0.
+		Port: service.Port ?? 0,
 		Weights: { Passing: service.Weights.Passing, Warning: service.Weights.Warning },
 	};
 }
