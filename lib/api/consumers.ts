@@ -136,6 +136,8 @@ export interface Announcement {
 	readonly Routes?: readonly RouteReport[];
 	/** Number of routes that were left out. */
 	readonly RoutesLeftOut?: number;
+	/** The forward auth services of a balancer's routes. Balancers and agents up to 0.8.0 do not pass this field on. */
+	readonly AuthServices?: readonly string[];
 	/**
 	 * The time of the announcement by the tool's clock, in milliseconds since the Unix epoch. Required with `Changes`.
 	 */

@@ -42,7 +42,7 @@ export const problemCodes = /* @__PURE__ */ [
 	["deploy-unfinished", "deploy-failed"] as const,
 	["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const,
 	["node-critical", "node-warning", "check-timeout", "ttl-expired", "maintenance", "port-closed"] as const,
-	["service-orphaned", "node-orphaned", "node-address-double", "instance-double"] as const,
+	["service-orphaned", "node-orphaned", "node-address-double", "instance-double", "port-unpublished"] as const,
 	["no-leader", "server-failed", "server-lost", "no-spare-server", "servers-even", "server-unhealthy"] as const,
 	["server-separate", "server-stopped", "leader-changes-often", "two-incarnations"] as const,
 	["backup-old", "backup-failed", "notify-failed", "state-large", "state-full", "disk-low", "disk-full"] as const,

@@ -59,6 +59,11 @@ export interface BriefServiceSummary
 	readonly InstancesUnchecked: number;
 	/** Set if any instance declares a route in its metadata. Servers up to 0.3.0 do not report this. */
 	readonly HasRoutes?: true;
+	/**
+	 * The container ports that the registrator has marked as lacking `-p`, each with its machine. At most 10 are listed.
+	 * Servers up to 0.8.0 do not report this.
+	 */
+	readonly Unpublished?: readonly { readonly Node: string; readonly Address: string; readonly Port: number }[];
 }
 
 /** An element of `/v1/internal/ui/nodes?brief`, which Consul does not support. */

@@ -26,6 +26,8 @@ export interface WantedService {
 	readonly drainMs: number;
 	/** The port inside the container, which differs from `port` if the service is reached through a published port. */
 	readonly innerPort: number;
+	/** Set if only the settings mention the port, and the container neither exposes nor publishes it. */
+	readonly isDeclared?: true;
 	/** The host name inside the container. */
 	readonly containerHostName: string;
 }

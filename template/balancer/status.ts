@@ -13,6 +13,7 @@ interface StatusInputs {
 	readonly outage: ToolProblem | undefined;
 	readonly jobProblems: readonly ToolProblem[];
 	readonly routes: readonly RouteReport[];
+	readonly authServices: ReadonlyMap<string, unknown> | undefined;
 }
 
 /** Builds the balancer's status from the problems of its components. */
@@ -23,6 +24,7 @@ export function buildBalancerStatus({
 	outage,
 	jobProblems,
 	routes,
+	authServices,
 }: StatusInputs): BalancerStatus {
 	const { machine, sources, link } = inputs;
 	const haproxy = proxy.driver?.status();
@@ -51,6 +53,7 @@ export function buildBalancerStatus({
 		Causes: causes,
 		Reloads: haproxy?.reloads ?? 0,
 		Routes: routes,
+		...(authServices && { AuthServices: [...authServices.keys()] }),
 	};
 }
 

@@ -76,7 +76,7 @@ describe("disco with mistyped words", () => {
 		});
 	});
 
-	it("explains a container with port 0", async () => {
+	it("shows a container with port 0 without a port, and a template sees the 0", async () => {
 		await agent.client.agent.registerService({
 			Name: "api",
 			ID: "m1:api:5000",
@@ -89,7 +89,15 @@ describe("disco with mistyped words", () => {
 			env: { CONSUL_HTTP_ADDR: agent.httpAddress },
 		});
 		expect(stdout).toContain(` ${host} `);
-		expect(stderr).toMatch(/has port 0.*SERVICE_5000_ROUTE.*::5000/s);
+		expect(stderr).toBe("");
+
+		const source = join(dir, "port.hbs");
+		writeFileSync(source, '{{#service "api"}}port {{Port}}{{/service}}');
+		const template = program.replace(/disco\.js$/, "disco-template.js");
+		const rendered = await outcome(process.execPath, [template, "-once", "-dry", "-template", source], {
+			env: { CONSUL_HTTP_ADDR: agent.httpAddress },
+		});
+		expect(rendered.stdout).toContain("port 0");
 	});
 
 	it("registers the checks next to a service, and follows a changed file", async () => {

@@ -1,5 +1,6 @@
 import { type BriefServiceSummary, type ServiceSummary, stateOfService } from "../../../lib/api/index.ts";
 import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
+import { unpublishedPortKey } from "../../../lib/catalog/unpublished-port.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
 import { changedAtField, failureReason, instanceState, worseCheck } from "./health.ts";
@@ -8,6 +9,8 @@ import { changedAtField, failureReason, instanceState, worseCheck } from "./heal
 const sourceKey = "external-source";
 /** A service has routes, and so is watched by balancers, if its metadata contains one of these keys. */
 const routeKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "route_problem"];
+/** Limits the list of unpublished ports, so that a summary stays small. */
+const unpublishedMax = 10;
 
 /** A service's summary in two formats at once: the one that Consul's UI reads, and the brief one for disco's web UI. */
 export interface ServiceDigest extends ServiceSummary, BriefServiceSummary {}
@@ -27,6 +30,7 @@ export function* summarizeService(
 	const instancesPerNode = new Map<string, number>();
 	const tags = new Set<string>();
 	const externalSources = new Set<string>();
+	const unpublished: NonNullable<ServiceDigest["Unpublished"]>[number][] = [];
 	let worstCheck: CheckRecord | undefined;
 	let isConnectNative = false;
 	let hasRoutes = false;
@@ -41,6 +45,12 @@ export function* summarizeService(
 		if (source) externalSources.add(source);
 		isConnectNative ||= service.connect?.["Native"] === true;
 		hasRoutes ||= routeKeys.some((key) => service.meta?.[key]);
+
+		const innerPort = service.port === 0 ? Number(service.meta?.[unpublishedPortKey]) : 0;
+		if (Number.isInteger(innerPort) && innerPort > 0 && unpublished.length < unpublishedMax) {
+			const isListed = unpublished.some(({ Node, Port }) => Node === node.node && Port === innerPort);
+			if (!isListed) unpublished.push({ Node: node.node, Address: service.address, Port: innerPort });
+		}
 
 		for (const check of instance.checks) {
 			if (seenChecks.has(check)) continue;
@@ -88,5 +98,6 @@ export function* summarizeService(
 	Object.assign(digest, changedAtField(changedMs));
 	if (kind !== "") Object.assign(digest, { Kind: kind });
 	if (hasRoutes) Object.assign(digest, { HasRoutes: true });
+	if (unpublished.length > 0) Object.assign(digest, { Unpublished: unpublished });
 	return Object.freeze(digest);
 }

@@ -81,7 +81,7 @@ const briefServiceFields = [
 		"InstanceCount",
 	] as const),
 	...(["InstancesPassing", "InstancesWarning", "InstancesCritical", "InstancesMaintenance"] as const),
-	...(["InstancesUnchecked", "ChecksPassing", "ChecksWarning", "ChecksCritical", "HasRoutes"] as const),
+	...(["InstancesUnchecked", "ChecksPassing", "ChecksWarning", "ChecksCritical", "HasRoutes", "Unpublished"] as const),
 ] satisfies readonly (keyof BriefServiceSummary)[];
 
 const serviceFields = [

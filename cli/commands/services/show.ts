@@ -18,7 +18,6 @@ import { mapConcurrently } from "../doctor/map-concurrently.ts";
 import { readLostServers } from "../doctor/servers.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { listInstances, summarizeService } from "./instances.ts";
-import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
 import { formatServiceDetails, formatServiceList, type RoutedService } from "./text.ts";
 
 /**
@@ -52,14 +51,13 @@ export function showServices(
 	return withClient(values, io, async (client, read) => {
 		if (name === undefined) {
 			const { counts, isFiltered } = await readCounts(client, read);
-			const { lost, withRoutes, hasBalancers } = await readContext(client, warn);
+			const { lost, withRoutes } = await readContext(client, warn);
 			const services = buildServiceRows(counts, lost).map(withRoutes);
 
 			if (isFiltered) warn(hiddenWarning);
 			if (json) io.stdout(jsonText(services.map(serviceToJson)));
 			// If ACLs hide every service, skip the list, because it would wrongly say that no services exist.
 			else if (services.length > 0 || !isFiltered) io.stdout(formatServiceList(services, width));
-			if (hasBalancers) for (const text of await readPortZeroWarnings(client, services, read)) warn(text);
 			return 0;
 		}
 
@@ -86,7 +84,6 @@ export function showServices(
 
 		if (json) io.stdout(jsonText({ ...serviceToJson(service), Instances: instances }));
 		else io.stdout(formatServiceDetails(service, { instances, lost, width, nowMs: Date.now() }));
-		for (const text of portZeroWarnings(service, entries)) warn(text);
 		return 0;
 	});
 }
@@ -128,7 +125,6 @@ async function readContext(
 	warn: (text: string) => void,
 ): Promise<{
 	readonly lost: readonly LostServer[];
-	readonly hasBalancers: boolean;
 	readonly withRoutes: (row: ServiceRow) => RoutedService;
 }> {
 	const warnAndSkip = (subject: string) => (error: unknown) => {
@@ -154,7 +150,6 @@ async function readContext(
 
 	return {
 		lost,
-		hasBalancers: balancers.length > 0,
 		withRoutes: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
 	};
 }

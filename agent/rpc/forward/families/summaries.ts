@@ -45,7 +45,13 @@ const serviceSummaryDecoder = objectWith(
 		),
 		Nodes: listOf(text),
 	},
-	{ Kind: text, ChangedAt: text, Tags: listOf(text), ExternalSources: listOf(text) },
+	{
+		Kind: text,
+		ChangedAt: text,
+		Tags: listOf(text),
+		ExternalSources: listOf(text),
+		Unpublished: listOf(objectWith({ Node: text, Address: text, Port: number }, {})),
+	},
 );
 
 const nodeSummaryDecoder = objectWith(

@@ -50,7 +50,11 @@ export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "
 		({ Service, Instances }) =>
 			mayRead("service", Service) && Instances.every(({ Node: node }) => mayRead("node", node)),
 	);
-	return routes === undefined || routes.length === tool.Routes?.length ? tool : { ...tool, Routes: routes };
+	if (routes === undefined || routes.length === tool.Routes?.length) return tool;
+
+	// The list of forward auth services also describes the hidden routes.
+	const { AuthServices: _, ...visible } = tool;
+	return { ...visible, Routes: routes };
 }
 
 /** Keeps only the states of a tool's files, because the other fields contain key names and possibly values. */
