@@ -25,6 +25,8 @@ export interface AttemptSettings {
 	 * runs at the next start of the tool.
 	 */
 	readonly retries: boolean;
+	/** Whether a failed command is retried beyond the usual ten minutes. The limit for unknown outcomes still applies. */
+	readonly isEndless?: boolean;
 	readonly record?: AttemptRecord | undefined;
 }
 
@@ -76,7 +78,7 @@ export class CommandAttempts {
 	 * Records an unsuccessful attempt. Returns the delay before the next attempt, or undefined if this was the last one.
 	 */
 	async end(outcome: "failed" | "unknown"): Promise<number | undefined> {
-		const { clock, retries, record } = this.#settings;
+		const { clock, retries, isEndless, record } = this.#settings;
 
 		// `begin` has already stored this attempt as used. Undo that after a plain failure, which may be retried freely.
 		const countsTowardLimit = outcome === "unknown" || this.#attemptsUsed > 0;
@@ -84,7 +86,7 @@ export class CommandAttempts {
 		else await record?.write(0);
 
 		this.#firstFailureAtMs ??= clock.monotonicMs();
-		const isRetryPeriodOver = clock.monotonicMs() - this.#firstFailureAtMs >= retryPeriodMs;
+		const isRetryPeriodOver = !isEndless && clock.monotonicMs() - this.#firstFailureAtMs >= retryPeriodMs;
 		return !retries || this.isExhausted || isRetryPeriodOver ? undefined : this.#backoff.nextMs();
 	}
 }

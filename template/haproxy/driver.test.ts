@@ -45,7 +45,7 @@ async function prepare() {
 
 	function createDriver() {
 		const rewrite = async (text: string) => dir.write("cfg", text);
-		const destination = { reloadedBy: "command", loadTimeoutMs: 1, waitMs: 0, reload: undefined, rewrite } as const;
+		const destination = { reloadedBy: "command", loadTimeoutMs: 1, waitMs: 0, canRepair: false, rewrite } as const;
 		const driver = new Driver(defaultHaproxyConfig(dir.path("cfg")), destination, new Map(), {
 			client: agent.client,
 			clock: nodeClock,

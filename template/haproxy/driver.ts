@@ -2,7 +2,7 @@ import type { Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { formatSocketAddress, type SocketAddress } from "../../lib/haproxy/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
-import type { CommandProgress } from "../runner/index.ts";
+import type { CommandProgress, Finding, Repair } from "../runner/index.ts";
 import { BackendPool, type FileVersion } from "./backend-pool.ts";
 import { Connection } from "./connection.ts";
 import { type ConfigFile, parseConfigFile } from "./file-layout.ts";
@@ -20,6 +20,9 @@ import { createWaiters, type Waiters } from "./waiters.ts";
 const rewriteDelayMs = 1_000;
 /** A retry of `-exec` waits only briefly, because it delays all templates. A later process is still noticed. */
 const execRetryTimeoutMs = 1_000;
+
+/** A finding for the runner, in which the unit still has to choose the steps of a repair. */
+type DriverFinding = Exclude<Finding, Repair> | Omit<Repair, "runsCommand" | "runsExec">;
 
 /**
  * Makes the HAProxy processes of one file behave like a fresh start from the version that they have accepted. A process
@@ -54,7 +57,18 @@ export class Driver {
 	#isRewriteDue = false;
 	#lateLoad: "none" | "possible" | "seen" = "none";
 	#hasReportedTrouble = false;
-	#repairError: string | undefined;
+	#hasRecovered = false;
+	/** Whether `-once` has used its only repair. */
+	#hasRepaired = false;
+	/** The last file that HAProxy is known to have had, with all of its servers. */
+	#working: ConfigFile | undefined;
+	/**
+	 * The file with the old servers, while a reload loads new ones that the socket could not apply. HAProxy is in sync
+	 * after that reload, but `verify` may still fail.
+	 */
+	#restorable: ConfigFile | undefined;
+	/** A text that was rolled back. It is not written again until the servers change, or the socket can apply them. */
+	#rejectedText: string | undefined;
 	#reloads = 0;
 
 	constructor(
@@ -83,6 +97,7 @@ export class Driver {
 			holdsFirstResult: hasBlock && !once && !passive,
 			onChange: (backend) => {
 				for (const connection of this.#connections) connection.backendChanged(backend);
+				this.#rejectedText = undefined;
 				this.#scheduleRewrite();
 			},
 		});
@@ -109,6 +124,7 @@ export class Driver {
 		await this.#sync();
 		this.#inherited = undefined;
 		this.#setDisk(file);
+		this.#working = file;
 	}
 
 	/** Returns whether an HAProxy has replied. */
@@ -150,18 +166,46 @@ export class Driver {
 		await this.start();
 		const file = parseConfigFile(text, text === this.lines.output?.text ? this.lines.output : this.#disk.file);
 		const isNewStructure = file.structure !== this.#disk.file.structure;
+		const hasNewServers = !isNewStructure && text !== this.#disk.file.text;
+		const loadsServers = hasNewServers && (await this.#needsReloadForServers());
 
 		return {
-			needsReload: isNewStructure || this.#state.isDue,
+			needsReload: isNewStructure || loadsServers || this.#state.isDue,
 			before: async () => {
 				if (isNewStructure) await this.#expectProcess(file);
 			},
 			after: () => {
-				this.#state.isDue ||= isNewStructure;
+				const isRefused = loadsServers && this.#connections.some(({ replies }) => replies);
+				if (isNewStructure || hasNewServers) this.#restorable = isRefused ? this.#disk.file : undefined;
+				if (loadsServers) this.#expectReload(text);
+
+				this.#state.isDue ||= isNewStructure || loadsServers;
 				if (this.#state.isDue) this.#lateLoad = "possible";
 				this.#setDisk(file);
 			},
 		};
+	}
+
+	/** Whether HAProxy may be serving, but gets new servers only through a reload. */
+	get #lacksRuntimeApi(): boolean {
+		const kind = this.#findSocketTrouble()?.kind;
+		return this.#observesReloads && (kind === "unseen" || kind === "differs");
+	}
+
+	/** Returns whether new servers are a change like any other. A socket that has worked gets its grace period first. */
+	async #needsReloadForServers(): Promise<boolean> {
+		if (!this.#lacksRuntimeApi) return false;
+		if (this.#state.trouble !== undefined) return true;
+
+		// HAProxy may have started since the last poll.
+		await this.#sync();
+		return this.#findSocketTrouble()?.kind === "unseen";
+	}
+
+	/** Records that the command is due without a new structure. Returns whether that repeats a repair. */
+	#expectReload(text: string): boolean {
+		for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
+		return this.#state.beginRepair(text);
 	}
 
 	/** Looks at the processes before the file changes, so that only later ones count as having loaded the new text. */
@@ -232,7 +276,8 @@ export class Driver {
 		}
 
 		this.#state.applied(this.#disk.file.text);
-		this.#repairError = undefined;
+		this.#working = this.#disk.file;
+		this.#restorable = undefined;
 		this.#clearMark();
 	}
 
@@ -244,12 +289,31 @@ export class Driver {
 	/** Called before a rollback, which changes the file like a write. */
 	async beforeRollback(): Promise<void> {
 		await this.#expectProcess(this.#disk.file);
+		if (this.#rollsBackServers) this.#rejectedText = this.#disk.file.text;
 	}
 
-	/** Gives a restored file the current servers, before HAProxy loads it. */
+	get #rollsBackServers(): boolean {
+		return this.#lacksRuntimeApi || this.#restorable !== undefined;
+	}
+
+	/** Undoes the changes of servers that a repair has loaded. */
+	async restoreServers(): Promise<void> {
+		const file = this.#restorable;
+		if (file === undefined) return;
+
+		await this.destination?.rewrite(file.text);
+		this.#deps.log.warn(`${this.#config.file}: restored the old servers`);
+	}
+
+	/** Gives a restored file the current servers before HAProxy loads it, unless they may be the cause of the failure. */
 	async afterRollback(): Promise<void> {
+		const rejected = this.#disk.file;
 		this.#setDisk(this.#readFile());
-		await this.#rewrite();
+
+		const { text, structure } = this.#disk.file;
+		const keepsServers = this.#rollsBackServers && (structure === rejected.structure || this.#state.hasApplied(text));
+		if (keepsServers) this.#expectReload(text);
+		else await this.#rewrite();
 	}
 
 	/** Called after a reload that the balancer has observed. */
@@ -258,10 +322,10 @@ export class Driver {
 	}
 
 	/**
-	 * Updates the servers in a file that its template has not written, and repairs HAProxy. It must not overlap with the
-	 * template's own steps. Returns true once if HAProxy has loaded the file after its command had failed.
+	 * Updates the servers in a file that its template has not written, and reports whether HAProxy needs a repair. It
+	 * must not overlap with the template's own steps.
 	 */
-	async maintain(commands: CommandProgress): Promise<boolean> {
+	async maintain(commands: CommandProgress): Promise<readonly DriverFinding[]> {
 		this.#dropUnused();
 		this.#clearMark();
 
@@ -269,13 +333,19 @@ export class Driver {
 		const mayRepair = commands === "succeeded" || (commands === "unstarted" && this.#state.trouble?.kind !== "unseen");
 		if (mayRepair) this.#reportTrouble();
 
-		const repairs = mayRepair && this.#needsRepair();
-		if (repairs || this.#isRewriteDue) await this.#rewrite();
-		if (repairs) await this.#repair();
+		if (this.#isRewriteDue || (mayRepair && this.#needsRepair())) await this.#rewrite();
 
-		const isLoadedLate = this.#lateLoad === "seen";
-		if (isLoadedLate) this.#lateLoad = "none";
-		return isLoadedLate;
+		const findings: DriverFinding[] = [];
+		if (this.#hasRecovered) findings.push("recovered");
+		this.#hasRecovered = false;
+
+		if (this.#lateLoad === "seen") {
+			findings.push("loaded");
+			this.#lateLoad = "none";
+		}
+
+		if (mayRepair && this.#needsRepair()) findings.push(this.#beginRepair());
+		return findings;
 	}
 
 	#reportTrouble(): void {
@@ -286,21 +356,24 @@ export class Driver {
 	}
 
 	#needsRepair(): boolean {
-		return this.destination?.reload !== undefined && this.#state.needsRepair(this.#disk.file.text);
+		if (this.destination?.canRepair !== true) return false;
+		if (!this.#deps.once) return this.#state.needsRepair(this.#disk.file.text);
+
+		const mayRepair = this.destination.reloadedBy === "command" && !this.#state.isDue && !this.#hasRepaired;
+		return mayRepair && this.#findTrouble()?.kind === "differs";
 	}
 
-	async #repair(): Promise<void> {
-		try {
-			await this.#state.repair(this.#disk.file.text, async () => {
-				for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
-				await this.destination?.reload?.(/* isDown */ this.#findTrouble()?.kind === "down");
-				await this.confirm();
-			});
-			this.#repairError = undefined;
-		} catch (error) {
-			this.#repairError = errorMessage(error);
-			this.#deps.log.error(this.#repairError);
-		}
+	#beginRepair(): DriverFinding {
+		const { text, structure } = this.#disk.file;
+		const hasNewServers = this.#working?.structure === structure && this.#working.text !== text;
+		this.#restorable = hasNewServers && this.#lacksRuntimeApi ? this.#working : undefined;
+		this.#hasRepaired = true;
+
+		return {
+			isRepeat: this.#expectReload(text) && !this.#deps.once,
+			isDown: this.#findTrouble()?.kind === "down",
+			canRollBack: this.#restorable !== undefined,
+		};
 	}
 
 	#scheduleRewrite(): void {
@@ -318,13 +391,13 @@ export class Driver {
 		return (service && this.#disk.backends.get(backend)?.section) || text;
 	}
 
-	/** Puts the current servers into the file on the disk, unless the user has edited it. */
+	/** Puts the current servers into the file on the disk, unless the user has edited it or they were rolled back. */
 	async #rewrite(): Promise<void> {
 		this.#isRewriteDue = false;
 		const { file } = this.#disk;
 		const text = joinFile(file, (section) => this.#currentLines(section));
 		const actual = this.#readFile().text;
-		if (actual === text || (actual !== file.text && actual !== "")) return;
+		if (actual === text || text === this.#rejectedText || (actual !== file.text && actual !== "")) return;
 
 		try {
 			await this.destination?.rewrite(text);
@@ -407,7 +480,7 @@ export class Driver {
 		const connection: Connection = new Connection(address, {
 			...this.#deps,
 			config: this.#config,
-			canReload: this.destination?.reload !== undefined,
+			canReload: this.destination?.canRepair === true,
 			readLoaded: (pid) =>
 				this.#inherited?.pids.includes(pid) ? parseConfigFile(this.#inherited.structure) : this.#readFile(),
 			onProcess: (file, servers) => this.#processFound(file, servers),
@@ -443,16 +516,20 @@ export class Driver {
 
 	/** Returns the trouble that a reload could end. One HAProxy that is down is no reason to reload the others. */
 	#findTrouble(): Trouble | undefined {
-		const replying = this.#connections.filter(({ replies }) => replies);
-		const isOutdated = replying.some((connection) => this.#isOutdated(connection));
+		const isOutdated = this.#connections.some((connection) => connection.replies && this.#isOutdated(connection));
 		if (isOutdated) return { kind: "differs", text: "the running HAProxy has not loaded the file" };
+		return this.#findSocketTrouble();
+	}
+
+	#findSocketTrouble(): Trouble | undefined {
+		const replying = this.#connections.filter(({ replies }) => replies);
 		return (replying.length > 0 ? replying : this.#connections).find(({ trouble }) => trouble)?.trouble;
 	}
 
 	#observe(): void {
 		this.#connect();
 		const trouble = this.#findTrouble();
-		this.#state.observe(trouble);
+		if (this.#state.observe(trouble)) this.#hasRecovered = true;
 		this.#waiters.wake();
 		if (this.destination === undefined) return;
 
@@ -460,11 +537,16 @@ export class Driver {
 			const recovery = `${this.#config.file}: changing servers through the Runtime API, without reloads`;
 			if (this.#hasReportedTrouble) this.#deps.log.info(recovery);
 			this.#hasReportedTrouble = false;
-			this.#repairError = undefined;
+			if (!this.#state.isDue) this.#working = this.#disk.file;
+		}
+		if (trouble === undefined && this.#rejectedText !== undefined && this.#restorable === undefined) {
+			this.#rejectedText = undefined;
+			this.#scheduleRewrite();
 		}
 
 		const isUnreported = this.#state.trouble !== undefined && !this.#hasReportedTrouble;
-		if (isUnreported || this.#needsRepair() || this.#lateLoad === "seen") this.#deps.onMaintenanceDue();
+		const hasFinding = this.#hasRecovered || this.#lateLoad === "seen" || this.#needsRepair();
+		if (isUnreported || hasFinding) this.#deps.onMaintenanceDue();
 	}
 
 	/** Resolves when every reachable HAProxy has the latest state, or when the catalog is unknown after `timeoutMs`. */
@@ -474,14 +556,11 @@ export class Driver {
 		await Promise.all(backends.map((each) => each.waiters.until(() => !!each.goal, timeoutMs, this.#abort.signal)));
 
 		await this.#sync();
-		const canRepair = this.destination?.reloadedBy === "command" && !this.#state.isDue;
-		if (canRepair && this.#findTrouble()?.kind === "differs") await this.#repair();
 	}
 
 	/** Returns why the program is not ready, in words that reveal no data. */
 	problem(): string | undefined {
 		if (!this.#state.isDue && this.#findTrouble()?.kind === "down") return "HAProxy does not reply on its socket";
-		if (this.#repairError !== undefined) return "the reload of HAProxy has failed";
 
 		const lacksServers = this.hasBlock ? !isApplied([this.status()]) : this.#state.trouble?.kind === "differs";
 		return lacksServers ? "HAProxy does not have the current servers" : undefined;

@@ -14,7 +14,8 @@ function start() {
 			state.observe({ kind, text: "trouble" });
 			if (!state.needsRepair(text)) continue;
 			repairs.push(second);
-			await state.repair(text, async () => reload());
+			state.beginRepair(text);
+			reload();
 		}
 		return repairs;
 	}
@@ -61,8 +62,9 @@ it("reloads a serving HAProxy until it is replaced, but at most ten times for a 
 	expect(await suffer("differs", 1_000, { text: "two", reload: () => state.processReplaced() })).toEqual([0]);
 });
 
-it("retries a repair that has failed", async () => {
-	const { state, suffer } = start();
-	await expect(state.repair("two", () => Promise.reject(new Error("busy")))).rejects.toThrow("busy");
-	expect(await suffer("unseen", 100, { text: "two" })).toEqual([1]);
+it("counts a repair as a repeat until HAProxy has been in sync, or the text changes", () => {
+	const { state } = start();
+	expect([state.beginRepair("one"), state.beginRepair("one"), state.beginRepair("two")]).toEqual([false, true, false]);
+	expect([state.observe(undefined), state.observe(undefined)]).toEqual([true, false]);
+	expect(state.beginRepair("two")).toBe(false);
 });

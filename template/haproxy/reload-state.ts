@@ -24,15 +24,19 @@ export interface Trouble {
  *
  * - In sync: servers change through the Runtime API.
  * - Due: the file has a new structure. The template's command loads it, with the usual retries and rollbacks.
- * - In trouble: each new text is loaded by a repair, which is a reload outside of any template change.
+ * - In trouble: a repair asks the runner for the command, although the template has not changed.
  */
 export class ReloadState {
 	isDue = false;
 	readonly #clock: Clock;
 	#trouble: (Trouble & { readonly sinceMs: number }) | undefined;
 	/** The text with which the command has last succeeded. */
+	#appliedText: string | undefined;
+	/** The text for which the command was last due. */
 	#commandText: string | undefined;
 	#repair: { readonly text: string; readonly count: number; atMs: number; isLoaded: boolean } | undefined;
+	/** Whether HAProxy has not been in sync since the last repair began. */
+	#isRepairing = false;
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -44,14 +48,18 @@ export class ReloadState {
 		return lasts && !this.isDue ? this.#trouble : undefined;
 	}
 
-	/** Records the result of an attempt to update HAProxy. */
-	observe(trouble: Trouble | undefined): void {
+	/** Records the result of an attempt to update HAProxy. Returns true if it ends the trouble of a repair. */
+	observe(trouble: Trouble | undefined): boolean {
 		const nowMs = this.#clock.monotonicMs();
 		this.#trouble = trouble && { ...trouble, sinceMs: this.#trouble?.sinceMs ?? nowMs };
-		if (trouble !== undefined || this.#repair === undefined) return;
+		if (trouble !== undefined || this.#repair === undefined) return false;
 
 		this.#repair.isLoaded = false;
 		if (nowMs - this.#repair.atMs > 2 * repairPause.maxMs) this.#repair = undefined;
+
+		const wasRepairing = this.#isRepairing;
+		this.#isRepairing = false;
+		return wasRepairing;
 	}
 
 	/** Records that a new process replies. If the trouble remains, another reload of the same text cannot help. */
@@ -63,13 +71,20 @@ export class ReloadState {
 	applied(text: string): void {
 		this.isDue = false;
 		this.#trouble = undefined;
+		this.#appliedText = text;
 		this.#commandText = text;
+		if (this.#repair?.text === text) this.#repair.atMs = this.#clock.monotonicMs();
+	}
+
+	hasApplied(text: string): boolean {
+		return text === this.#appliedText;
 	}
 
 	/** Returns whether HAProxy must be reloaded now. `text` is that of the file on the disk. */
 	needsRepair(text: string): boolean {
 		const kind = this.trouble?.kind;
-		if (kind === undefined || (kind === "unseen" && text === this.#commandText)) return false;
+		if (kind === undefined) return false;
+		if (kind === "unseen") return text !== this.#commandText;
 		if (text !== this.#repair?.text) return true;
 
 		const { count, atMs, isLoaded } = this.#repair;
@@ -77,17 +92,14 @@ export class ReloadState {
 		return canHelp && this.#clock.monotonicMs() - atMs >= backoffMs(repairPause, count);
 	}
 
-	/** Runs a repair, and rejects with its error. */
-	async repair(text: string, reload: () => Promise<void>): Promise<void> {
+	/** Records that the command is due for this text. Returns whether it repeats a repair that has not helped. */
+	beginRepair(text: string): boolean {
 		const count = text === this.#repair?.text ? this.#repair.count + 1 : 1;
-		const repair = { text, count, atMs: Number.POSITIVE_INFINITY, isLoaded: false };
-		this.#repair = repair;
+		const isRepeat = count > 1 && this.#isRepairing && text === this.#commandText;
 
-		try {
-			await reload();
-			this.#commandText = text;
-		} finally {
-			repair.atMs = this.#clock.monotonicMs();
-		}
+		this.#repair = { text, count, atMs: this.#clock.monotonicMs(), isLoaded: false };
+		this.#commandText = text;
+		this.#isRepairing = true;
+		return isRepeat;
 	}
 }

@@ -30,8 +30,8 @@ export interface Destination {
 	readonly loadTimeoutMs: number;
 	/** The longest `wait` of the template. */
 	readonly waitMs: number;
-	/** Reloads HAProxy with the file as it is. `isDown` is set if its socket has stopped working. */
-	readonly reload: ((isDown: boolean) => Promise<void>) | undefined;
+	/** Whether the driver may ask the runner for a reload of the file as it is. */
+	readonly canRepair: boolean;
 	/** Replaces the file, with the template's checks but without its command. */
 	readonly rewrite: (text: string) => Promise<void>;
 }

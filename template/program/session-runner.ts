@@ -54,7 +54,6 @@ export function createRunnerAndWatches(
 			if (isFirst)
 				notifySystemdReady(visibleVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
 
-			if (config.once) await Promise.all(haproxy.active.map((driver) => driver.settled(haproxySyncTimeoutMs)));
 			if (config.dry) return undefined;
 			if (isSkipped) program.skipStart();
 
@@ -62,6 +61,8 @@ export function createRunnerAndWatches(
 			const runs = (isFirst || changed) && !isSkipped;
 			return runs ? haproxy.aroundExec(notify, programEnd.signal) : notify();
 		},
+		onEarlyRepair: () => haproxy.aroundExec(() => notifyExec(/* changed */ true, program, balancer), programEnd.signal),
+		settle: () => Promise.all(haproxy.active.map((driver) => driver.settled(haproxySyncTimeoutMs))),
 		onWaiting: (_template, waits) => {
 			if (config.compat) return;
 			for (const line of formatWaitLines(waits, (id) => reasonFor(id, health, haproxy))) log.warn(line);

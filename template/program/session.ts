@@ -15,7 +15,7 @@ import { createRunnerTemplate, type UnitDependencies } from "../units/unit.ts";
 import { createAnnouncedTool, isAnnounced } from "./announced-tool.ts";
 import { balancerVariables, buildChildVariables, type VariablesFor, visibleVariables } from "./child-variables.ts";
 import { vaultVariables } from "./process-secrets.ts";
-import { createBalancer, createHaproxyDriver, isPassive, notifyExec } from "./proxies.ts";
+import { createBalancer, createHaproxyDriver, isPassive } from "./proxies.ts";
 import { runSession } from "./run-session.ts";
 import { type Dependencies, type PreparedSession, reloadsTemplates, type SessionOptions } from "./session-parts.ts";
 import { createRunnerAndWatches } from "./session-runner.ts";
@@ -145,15 +145,6 @@ function createUnitDependencies(
 			log.info(`removed ${path}, a temporary file left behind by a killed disco-template process`),
 		),
 		snapshot: (used, valueFor) => keySnapshot(client, log, used, valueFor),
-		proxy: {
-			haproxy,
-			program,
-			exec: config.exec,
-			isBalancer: balancer !== undefined,
-			async runExec() {
-				const error = await notifyExec(/* changed */ true, program, balancer);
-				if (error !== undefined) throw error;
-			},
-		},
+		proxy: { haproxy, program, exec: config.exec, isBalancer: balancer !== undefined },
 	};
 }

@@ -125,7 +125,7 @@ export class TemplateCommands {
 		if (this.#options.once) this.#options.onError(error, [state]);
 		else this.#options.onNotice(error);
 
-		const isRolledBack = rollBack !== undefined && state.canRollBack;
+		const isRolledBack = rollBack !== undefined && state.canRollBack && !state.commandRetry.isRepair;
 		if (isRolledBack) {
 			await this.#runAndReportError(() => rollBack({ runsCommand: false }), [state]);
 			state.rolledBack(error);
@@ -158,9 +158,11 @@ export class TemplateCommands {
 			// A command that was killed while disco-template is stopping may have caused that stop itself, for example by
 			// restarting its service. The new file is then not to blame, so it is kept.
 			const isInterrupted = this.#options.isStopping() && classifyCommandError(error) === "unknown";
-			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isInterrupted;
-
 			const hasCommandFailed = commandError !== undefined;
+			// The command of a repair is retried instead, because it has accepted the same file with other servers before.
+			const isFileBlameless = isInterrupted || (hasCommandFailed && state.commandRetry.isRepair);
+			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isFileBlameless;
+
 			if (error === undefined) await this.#handleSuccess(state);
 			else if (isRolledBack) await this.#rollBack(state, rollBack, error, hasCommandFailed);
 			else await this.#keepDespiteFailure(state, error, hasCommandFailed);
@@ -183,7 +185,8 @@ export class TemplateCommands {
 
 		// A command that has succeeded is not run again just because `verify` failed.
 		const mayRetry = hasCommandFailed && !once && !isStopping();
-		state.commandRetry.failed(error, mayRetry ? pauseMs : undefined);
+		if (hasCommandFailed) state.commandRetry.failed(error, mayRetry ? pauseMs : undefined);
+		else state.commandRetry.verifyFailed(error);
 		state.commandFailed();
 
 		if (mayRetry && pauseMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
@@ -203,7 +206,8 @@ export class TemplateCommands {
 		// After an unknown outcome, only one more attempt is allowed. Running the command with the old file uses up that
 		// attempt.
 		if (isUnknown) await attempts.begin();
-		const rollbackError = await this.#runAndReportError(() => rollBack({ runsCommand: true }), [state]);
+		const { isRepair } = state.commandRetry;
+		const rollbackError = await this.#runAndReportError(() => rollBack({ runsCommand: true, isRepair }), [state]);
 		state.commandRetry.reset();
 		state.rolledBack(error);
 

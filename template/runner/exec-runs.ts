@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { CommandAttempts, classifyCommandError, explainExhaustedAttempts } from "../../lib/process/attempts.ts";
 import { lastAttemptError } from "./commands.ts";
 import { Retry } from "./retry.ts";
-import type { RunnerSettings } from "./types.ts";
+import type { Repair, RunnerSettings } from "./types.ts";
 
 interface ExecOptions {
 	/** Called when it is time to retry the command. */
@@ -48,6 +48,7 @@ export class ExecRuns {
 		const isDue = hasChanged || this.retry.isDue;
 
 		if (isFirst || hasChanged) {
+			this.retry.endRepair();
 			this.#attempts = new CommandAttempts({ clock, retries: retriesCommands, record: execMark?.recordFor(texts) });
 			if (this.#attempts.isExhausted) return this.#skipExhausted();
 		}
@@ -63,6 +64,22 @@ export class ExecRuns {
 			await execMark?.clear();
 		}
 		return error === undefined;
+	}
+
+	/** Makes the command due for a repair. */
+	beginRepair({ isDown }: Repair): void {
+		const { clock, retriesCommands: retries } = this.#settings;
+		this.#attempts = new CommandAttempts({ clock, retries, isEndless: isDown });
+		this.retry.beginRepair();
+	}
+
+	/** Replaces `run` while not all templates are rendered. Changes must wait for that, but a repair must not. */
+	async runEarlyRepair(): Promise<void> {
+		if (!this.retry.isRepair || !this.retry.isDue) return;
+
+		const error = await this.#settings.onEarlyRepair?.();
+		if (error === undefined) this.retry.reset();
+		else await this.failed(error);
 	}
 
 	/** Reports a failed command, and schedules its next attempt. */

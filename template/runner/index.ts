@@ -6,5 +6,15 @@
 export { createPacer } from "./pacer.ts";
 export { createRunner } from "./runner.ts";
 export type { Lookup, Pacer, Rendering, Template } from "./template.ts";
-export type { CommandProgress, ExecMark, Runner, RunnerEnd, RunnerTemplate, TemplateReport, Waiting } from "./types.ts";
+export type {
+	CommandProgress,
+	ExecMark,
+	Finding,
+	Repair,
+	Runner,
+	RunnerEnd,
+	RunnerTemplate,
+	TemplateReport,
+	Waiting,
+} from "./types.ts";
 export { createWatches, type Watches } from "./watches.ts";

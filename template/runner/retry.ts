@@ -3,13 +3,15 @@ import type { DiscoError } from "../../lib/errors.ts";
 import { classifyCommandError } from "../../lib/process/attempts.ts";
 import type { CommandProgress } from "./types.ts";
 
-/** Remembers that a command has failed, and signals when to run it again. */
+/** Remembers that a command has failed or is needed for a repair, and signals when to run it again. */
 export class Retry {
 	readonly #clock: Clock;
 	readonly #onDue: () => void;
 	#timer: Timer | undefined;
 	#error: DiscoError | undefined;
 	#isDue = false;
+	#isRepair = false;
+	#isVerifyError = false;
 
 	constructor(clock: Clock, onDue: () => void) {
 		this.#clock = clock;
@@ -23,6 +25,36 @@ export class Retry {
 
 	get isDue(): boolean {
 		return this.#isDue;
+	}
+
+	/** Whether the command is due, or has last run, for a repair rather than for a change. */
+	get isRepair(): boolean {
+		return this.#isRepair;
+	}
+
+	/** Whether the command itself has failed, as opposed to its `verify`. */
+	get hasCommandFailed(): boolean {
+		return this.#error !== undefined && !this.#isVerifyError;
+	}
+
+	/** Makes the command due for a repair. */
+	beginRepair(): void {
+		this.#timer?.cancel();
+		this.#isRepair = true;
+		this.#isDue = true;
+		this.#onDue();
+	}
+
+	/** Forgets a repair, with its error and its retries. */
+	endRepair(): void {
+		if (this.#isRepair) this.reset();
+		this.#isRepair = false;
+	}
+
+	/** Stores the error of `verify`, which is never retried. */
+	verifyFailed(error: DiscoError): void {
+		this.failed(error, undefined);
+		this.#isVerifyError = true;
 	}
 
 	/** Stores the error, and schedules the next attempt unless `pauseMs` is undefined. */
@@ -46,7 +78,7 @@ export class Retry {
 	}
 
 	progress(hasStarted: boolean): CommandProgress {
-		if (this.#error !== undefined) return "failed";
+		if (this.#error !== undefined && !this.#isRepair) return "failed";
 		return hasStarted ? "succeeded" : "unstarted";
 	}
 
@@ -59,5 +91,6 @@ export class Retry {
 	reset(): void {
 		this.started();
 		this.#error = undefined;
+		this.#isVerifyError = false;
 	}
 }

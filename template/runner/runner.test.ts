@@ -4,7 +4,7 @@ import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { createRunner } from "./runner.ts";
 import type { Lookup } from "./template.ts";
-import type { RunnerEnd, RunnerSettings, RunnerTemplate } from "./types.ts";
+import type { Finding, RunnerEnd, RunnerSettings, RunnerTemplate } from "./types.ts";
 
 function dependency(id: string): Dependency {
 	return { id, fetch: () => Promise.reject(new Error("the tests bring the data")) };
@@ -686,5 +686,126 @@ describe("retries of commands", () => {
 
 		await clock.advanceAsync(600_000);
 		expect(runner.report()).toMatchObject([{ state: "failed", counts: { rolledBack: 3 } }]);
+	});
+});
+
+describe("repairs", () => {
+	const down = { runsCommand: true, runsExec: false, isRepeat: false, isDown: true, canRollBack: false };
+
+	/** Starts a template whose first change has succeeded. After that, the steps in `failures` fail. */
+	async function prepare(options: Partial<RunnerSettings> = {}, more: Partial<RunnerTemplate> = {}) {
+		const steps: string[] = [];
+		const failures = new Map<string, ErrorCode>();
+		const findings: Finding[] = [];
+		const attempt = (name: string) => {
+			steps.push(name);
+			const code = failures.get(name);
+			return code && new DiscoError(code, name);
+		};
+		const step = (name: string) => async () => {
+			const error = attempt(name);
+			if (error) throw error;
+		};
+
+		const { template, start, clock } = world({
+			onRendered: async (changed) => (changed ? attempt("exec") : undefined),
+			onEarlyRepair: async () => attempt("exec"),
+			isMaintaining: async () => true,
+			...options,
+		});
+		const started = start([
+			template("t", () => "text", {
+				commandKey: "reload",
+				runCommand: step("command"),
+				verify: step("verify"),
+				rollBack: step("rollback"),
+				maintain: async ({ command }) => (command === "failed" ? [] : findings.splice(0)),
+				...more,
+			}),
+		]);
+		await started.give();
+		steps.length = 0;
+
+		/** Reports a finding, and returns the steps that have run in the following seconds. */
+		async function find(finding: Finding, seconds = 5) {
+			findings.push(finding);
+			started.runner.wake();
+			for (let second = 0; second < seconds; second++) await clock.advanceAsync(1_000);
+			return steps.splice(0);
+		}
+		return { ...started, failures, find, state: () => started.runner.report()[0]?.state };
+	}
+
+	it("are verified, and roll back only what they have loaded", async () => {
+		const { find, failures, state } = await prepare();
+		expect(await find(down)).toEqual(["command", "verify"]);
+
+		failures.set("verify", "COMMAND_FAILED");
+		expect(await find(down)).toEqual(["command", "verify"]);
+		expect(state()).toBe("failed");
+		expect(await find({ ...down, isRepeat: true })).toEqual(["command", "verify"]);
+		expect(await find({ ...down, isDown: false, canRollBack: true })).toEqual(["command", "verify", "rollback"]);
+	});
+
+	it.each([
+		[true, true],
+		[false, false],
+	])("with isDown %s, are retried after ten minutes: %s", async (isDown, isRetried) => {
+		const { find, failures, state } = await prepare();
+		failures.set("command", "COMMAND_FAILED");
+		expect((await find({ ...down, isDown }, 700)).length).toBeGreaterThan(10);
+		expect((await find({ ...down, isDown, isRepeat: true }, 70)).length > 0).toBe(isRetried);
+
+		expect(await find("recovered", 70)).toEqual([]);
+		expect(state()).toBe("rendered");
+	});
+
+	describe.each([
+		["command", down],
+		["exec", { ...down, runsCommand: false, runsExec: true }],
+	])("by %s", (name, repair) => {
+		it.each([
+			["COMMAND_TIMEOUT", true, 2],
+			["COMMAND_FAILED", false, 1],
+			[undefined, false, 1],
+		] as const)("after %s with retries %s, run %i times for an outage", async (code, retriesCommands, runs) => {
+			const { find, failures } = await prepare({ retriesCommands });
+			if (code) failures.set(name, code);
+
+			for (let outage = 0; outage < 2; outage++) {
+				const steps = [...(await find(repair)), ...(await find({ ...repair, isRepeat: true }, 70))];
+				expect(steps.filter((step) => step === name)).toHaveLength(runs);
+				await find("recovered");
+			}
+		});
+
+		it("end the runner with errorFatal", async () => {
+			const { find, failures, end } = await prepare({}, { errorFatal: true });
+			failures.set(name, "COMMAND_FAILED");
+			await find(repair);
+			expect(end()).toMatchObject({ kind: "failed", error: { message: name } });
+		});
+
+		it("run while the template fails", async () => {
+			const { find } = await prepare({}, { write: () => Promise.reject(new Error("no space")) });
+			expect(await find(repair)).toContain(name);
+		});
+	});
+
+	it("are completed by a single run, which fails with them", async () => {
+		const findings = [{ ...down, isDown: false }];
+		const { template, start, log } = world({ once: true });
+		const { give, end } = start([
+			template("t", () => "text", {
+				commandKey: "reload",
+				write: async () => ({ changed: true, silent: true }),
+				verify: () => Promise.reject(new Error("no response")),
+				maintain: async () => findings.splice(0),
+			}),
+		]);
+
+		await give();
+		expect(log).toEqual(["run t", "error no response", "unchanged"]);
+		expect(end()).toMatchObject({ kind: "failed" });
 	});
 });

@@ -7,7 +7,7 @@ import { createPacer } from "./pacer.ts";
 import { ReceivedData } from "./received-data.ts";
 import type { Pacer, Rendering } from "./template.ts";
 import { TemplateState } from "./template-state.ts";
-import type { Runner, RunnerEnd, RunnerSettings } from "./types.ts";
+import type { Finding, Runner, RunnerEnd, RunnerSettings } from "./types.ts";
 
 /** The codes of `write` errors that are caused by the rendered data, so new data may resolve them. */
 const dataDependentErrors: ReadonlySet<string> = new Set<ErrorCode>(["CHECK_FAILED", "DESTINATION_INVALID"]);
@@ -160,7 +160,7 @@ class PassRunner implements Runner {
 
 		await this.#commands.run(this.#findTemplatesWithDueCommand());
 		if (this.#end === undefined) await this.#afterPass();
-		await this.#maintain();
+		if (!once) await this.#maintain();
 	}
 
 	async #maintain(): Promise<void> {
@@ -169,12 +169,30 @@ class PassRunner implements Runner {
 
 			const command = state.commandRetry.progress(state.text !== undefined);
 			const exec = this.#exec.retry.progress(this.#exec.hasStarted);
-			const shouldRetry = await state.spec.maintain?.({ command, exec });
-			if (!shouldRetry || !this.#settings.retriesCommands) continue;
-
-			state.commandRetry.hasten();
-			this.#exec.retry.hasten();
+			for (const finding of (await state.spec.maintain?.({ command, exec })) ?? []) this.#handleFinding(state, finding);
 		}
+	}
+
+	/** Decides whether a result of `maintain` makes the commands due. The next pass runs them. */
+	#handleFinding(state: TemplateState, finding: Finding): void {
+		const { retriesCommands } = this.#settings;
+		const retries = [state.commandRetry, this.#exec.retry];
+
+		if (finding === "loaded") {
+			if (retriesCommands) for (const retry of retries) retry.hasten();
+			return;
+		}
+		if (finding === "recovered") {
+			for (const retry of retries) if (retry.hasCommandFailed) retry.endRepair();
+			return;
+		}
+
+		// After a failure, only the command's attempts decide whether it runs again.
+		const hasFailed = retries.some((retry) => retry.isRepair && retry.hasCommandFailed);
+		if (finding.isRepeat && (hasFailed || !retriesCommands)) return;
+
+		if (finding.runsCommand) state.beginRepair(finding);
+		if (finding.runsExec) this.#exec.beginRepair(finding);
 	}
 
 	/**
@@ -344,11 +362,17 @@ class PassRunner implements Runner {
 
 		if (unrendered.length > 0 || error !== undefined) {
 			if (unrendered.length > 0) this.#startWaitingNotice();
+			if (!this.#mustExecWait()) await this.#exec.runEarlyRepair();
 			return;
 		}
 
 		this.#waitingNotice?.cancel();
 		for (const state of this.#states) state.enableQuiescence();
+		if (once) {
+			await this.#settings.settle?.();
+			await this.#maintain();
+			if (this.#states.some(({ commandRetry }) => commandRetry.isRepair && commandRetry.isDue)) return;
+		}
 		await this.#runExec();
 
 		if (!once) return;
@@ -356,13 +380,17 @@ class PassRunner implements Runner {
 		this.#finish(failure === undefined ? { kind: "done" } : { kind: "failed", error: failure, reported: true });
 	}
 
+	/**
+	 * The `-exec` command must not run for the first time before the templates' own commands have finished, and it must
+	 * never load a file that may still be rolled back.
+	 */
+	#mustExecWait(): boolean {
+		return this.#commands.busy.some(({ spec }) => !this.#exec.hasStarted || spec.rollBack !== undefined);
+	}
+
 	/** Notifies the `-exec` command or program, which applies to all templates. */
 	async #runExec(): Promise<void> {
-		// The command must not run for the first time before the templates' own commands have finished, and it must never
-		// load a file that may still be rolled back.
-		const { busy } = this.#commands;
-		const mustWait = busy.some(({ spec }) => !this.#exec.hasStarted || spec.rollBack !== undefined);
-		if (mustWait) return;
+		if (this.#mustExecWait()) return;
 
 		const changed = [...this.#changedForExec];
 		this.#changedForExec.clear();

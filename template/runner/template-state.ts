@@ -6,7 +6,7 @@ import type { ReceivedData } from "./received-data.ts";
 import { Retry } from "./retry.ts";
 import { createStaleness, type Staleness } from "./staleness.ts";
 import type { Pacer, Rendering, Template } from "./template.ts";
-import type { Counts, RunnerTemplate, TemplateReport, Waiting } from "./types.ts";
+import type { Counts, Repair, RunnerTemplate, TemplateReport, Waiting } from "./types.ts";
 
 /**
  * While a template is missing data, it may spend at most one fifth of the time executing: after each execution, it
@@ -49,6 +49,8 @@ export class TemplateState {
 	#rollbacks = 0;
 	#canRollBack = false;
 	#attempts: CommandAttempts | undefined;
+	/** The last repair. It has its own attempts, because a text that was rolled back may still need the others. */
+	#lastRepair: { readonly canRollBack: boolean; readonly attempts: CommandAttempts } | undefined;
 	readonly #options: StateOptions;
 
 	/** The dependencies that the last execution used. */
@@ -122,9 +124,13 @@ export class TemplateState {
 		return this.#permanentError;
 	}
 
-	/** Whether there is something to roll back, which is the case if the last write changed a file. */
+	get #repair() {
+		return this.commandRetry.isRepair ? this.#lastRepair : undefined;
+	}
+
+	/** Whether there is something to roll back, because the last write or repair has loaded a changed file. */
 	get canRollBack(): boolean {
-		return this.#canRollBack;
+		return this.#repair?.canRollBack ?? this.#canRollBack;
 	}
 
 	/** The number of times the last text was rolled back. */
@@ -132,8 +138,10 @@ export class TemplateState {
 		return this.#rollbacks;
 	}
 
-	/** The command's attempts for the last change. */
+	/** The command's attempts for the last change or repair. */
 	get attempts(): CommandAttempts {
+		if (this.#repair !== undefined) return this.#repair.attempts;
+
 		const { clock, retriesCommands: retries } = this.#options;
 		this.#attempts ??= new CommandAttempts({ clock, retries, record: this.spec.recordFor?.(this.#text ?? "") });
 		return this.#attempts;
@@ -273,10 +281,18 @@ export class TemplateState {
 		this.#canRollBack = changed;
 
 		if (!changed) return;
+		this.commandRetry.endRepair();
 		this.#counts.rendered++;
 		this.#changedAtMs = this.#options.clock.nowMs();
 		this.#cause = this.#previousText === undefined ? undefined : this.#lastArrivedId;
 		this.#change = change;
+	}
+
+	/** Makes the command due for a repair. */
+	beginRepair({ canRollBack, isDown }: Repair): void {
+		const { clock, retriesCommands: retries } = this.#options;
+		this.#lastRepair = { canRollBack, attempts: new CommandAttempts({ clock, retries, isEndless: isDown }) };
+		this.commandRetry.beginRepair();
 	}
 
 	/** Records that an execution or a write failed. */
@@ -294,6 +310,8 @@ export class TemplateState {
 	/** Records that the command and `verify` have succeeded. */
 	recordApplied(): void {
 		this.commandRetry.reset();
+		if (this.commandRetry.isRepair) return;
+
 		this.#textRetry.reset();
 		this.#attempts = undefined;
 	}
@@ -302,6 +320,8 @@ export class TemplateState {
 	rolledBack(error: DiscoError): void {
 		this.#error = error;
 		this.#counts.rolledBack++;
+		if (this.commandRetry.isRepair) return;
+
 		this.#rollbacks++;
 		this.#rolledBackText = this.#text;
 		this.#text = this.#previousText;

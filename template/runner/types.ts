@@ -5,8 +5,28 @@ import type { Dependency } from "../dependencies/index.ts";
 import type { Template } from "./template.ts";
 import type { Watches } from "./watches.ts";
 
-/** The outcome of a command for the current file. */
+/** The outcome of a command for the last change. Repairs do not count. */
 export type CommandProgress = "unstarted" | "failed" | "succeeded";
+
+/** A request to run the commands although the template has not changed, because the program lacks its file. */
+export interface Repair {
+	/** Whether the template's command and `verify` are due. */
+	readonly runsCommand: boolean;
+	/** Whether `-exec` is due. */
+	readonly runsExec: boolean;
+	/** Whether the previous repair was for the same file and has not helped, which makes this one a retry. */
+	readonly isRepeat: boolean;
+	/** Whether the program is down, in which case a failed command is retried until it is back. */
+	readonly isDown: boolean;
+	/** Whether the file has changed since the program last had it. */
+	readonly canRollBack: boolean;
+}
+
+/**
+ * A result of `maintain`. `loaded` means that the program has loaded the file after its command had failed, and
+ * `recovered` that the reason for the last repair is gone.
+ */
+export type Finding = Repair | "loaded" | "recovered";
 
 /** A template, together with the functions that write its text and run its command. */
 export interface RunnerTemplate {
@@ -58,21 +78,21 @@ export interface RunnerTemplate {
 	readonly confirm?: () => Promise<void>;
 	/**
 	 * Called after each pass for work that must not overlap with a write or a command, even if the template has failed.
-	 * Returns true if a failed command should be retried now.
+	 * It never runs a command, but reports when one is due.
 	 */
 	readonly maintain?: (progress: {
 		readonly command: CommandProgress;
 		readonly exec: CommandProgress;
-	}) => Promise<boolean>;
+	}) => Promise<readonly Finding[]>;
 	/** Checks after the command whether the new file works. Throws a DiscoError if not. */
 	readonly verify?: () => Promise<void>;
 	/** Called when the command and `verify` have succeeded after a change. */
 	readonly onChangeApplied?: () => Promise<void>;
 	/**
-	 * Undoes the last `write` after the command or `verify` has failed. If undefined, the new text is kept. Throws a
-	 * DiscoError.
+	 * Undoes the last `write` after the command or `verify` has failed. With `isRepair`, it undoes the changes that the
+	 * repair has loaded instead. If undefined, the new text is kept. Throws a DiscoError.
 	 */
-	readonly rollBack?: (options: { readonly runsCommand: boolean }) => Promise<void>;
+	readonly rollBack?: (options: { readonly runsCommand: boolean; readonly isRepair?: boolean }) => Promise<void>;
 }
 
 /** A marker file that records the attempts of the `-exec` command, so that they are remembered across restarts. */
@@ -111,6 +131,10 @@ export interface RunnerSettings {
 	 * `isSkipped`, the `-exec` command must wait for the next change. Resolves with an error if that command failed.
 	 */
 	readonly onRendered: (changed: boolean, isSkipped?: boolean) => Promise<DiscoError | undefined>;
+	/** Runs `-exec` for a repair while `onRendered` cannot be called, because a template has no text or has failed. */
+	readonly onEarlyRepair?: () => Promise<DiscoError | undefined>;
+	/** Called with `once` when all templates are rendered. Resolves when `maintain` can tell whether a repair is due. */
+	readonly settle?: () => Promise<unknown>;
 	/** Called when a template has been waiting for data for a while. */
 	readonly onWaiting: (template: Template, waits: readonly Waiting[]) => void;
 	/** Called with `stale` true when a template's data becomes too old, and with false when its reads succeed again. */

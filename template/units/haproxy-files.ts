@@ -5,7 +5,7 @@ import { bytesOfText } from "../gotmpl/index.ts";
 import { type Destination, extractStructure, type Haproxy, readRegularFile, splitFile } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { BundledFile } from "../render/bundle.ts";
-import type { CommandProgress } from "../runner/index.ts";
+import type { CommandProgress, Finding } from "../runner/index.ts";
 
 /** A new HAProxy has a third of the command's timeout to reply, but at least this long. */
 const loadTimeoutMsMin = 10_000;
@@ -16,16 +16,13 @@ export interface ProxySettings {
 	readonly exec: ExecConfig | undefined;
 	readonly isBalancer: boolean;
 	readonly program: Pick<Supervisor, "started" | "mayBeStopping">;
-	/** Runs the `-exec` command, or reloads its program. */
-	readonly runExec: () => Promise<void>;
 }
 
 interface UnitSteps {
 	readonly members: readonly TemplateConfig[];
 	readonly waitMs: number;
 	readonly commandTimeoutMs: number;
-	/** Undefined if the unit has no command. */
-	readonly runCommand: (() => Promise<void>) | undefined;
+	readonly hasCommand: boolean;
 	readonly rewrite: (file: BundledFile) => Promise<void>;
 }
 
@@ -33,6 +30,7 @@ interface UnitSteps {
 export class HaproxyFiles {
 	readonly #settings: ProxySettings;
 	readonly #paths: readonly string[];
+	readonly #hasCommand: boolean;
 	readonly #log: Logger;
 	/** A hash of the structure on the disk of each file whose servers belong to the balancer's routes. */
 	readonly #routeStructures = new Map<string, string>();
@@ -40,6 +38,7 @@ export class HaproxyFiles {
 	constructor(settings: ProxySettings, steps: UnitSteps, log: Logger) {
 		this.#settings = settings;
 		this.#paths = steps.members.map(({ destination }) => destination);
+		this.#hasCommand = steps.hasCommand;
 		this.#log = log;
 
 		for (const [member, { destination, forEach }] of steps.members.entries()) {
@@ -115,37 +114,47 @@ export class HaproxyFiles {
 		}
 	}
 
+	/** The first step of the rollback of a repair. */
+	async restoreServers(): Promise<void> {
+		for (const driver of this.#active) await driver.restoreServers();
+	}
+
 	/** Implements `RunnerTemplate.maintain`. */
-	async maintain(progress: { readonly command: CommandProgress; readonly exec: CommandProgress }): Promise<boolean> {
-		let isLoadedLate = false;
+	async maintain(progress: { readonly command: CommandProgress; readonly exec: CommandProgress }): Promise<Finding[]> {
+		const findings: Finding[] = [];
 		for (const driver of this.#drivers) {
 			const awaitsExec = driver.isReloadedByExec && progress.command === "succeeded";
-			if (await driver.maintain(awaitsExec ? progress.exec : progress.command)) isLoadedLate = true;
+			for (const found of await driver.maintain(awaitsExec ? progress.exec : progress.command)) {
+				if (typeof found === "string") findings.push(found);
+				else findings.push({ ...found, ...this.#chooseSteps(driver.isReloadedByExec, found.isDown) });
+			}
 		}
-		return isLoadedLate;
+		return findings;
+	}
+
+	#chooseSteps(isReloadedByExec: boolean, isDown: boolean) {
+		const { program } = this.#settings;
+		// A program that outlives HAProxy's socket is another program, or an HAProxy that was asked to stop.
+		const leavesProgram = isDown && program.started() && (this.#hasCommand || program.mayBeStopping());
+
+		// `verify` runs before `-exec`, so it would only find that HAProxy is down.
+		return { runsCommand: this.#hasCommand || !isDown, runsExec: isReloadedByExec && !leavesProgram };
 	}
 }
 
 /** Finds the last step that can reload HAProxy. With both a command and `-exec`, either may be the one that does. */
 function findReload(
 	path: string,
-	{ haproxy, exec, isBalancer, program, runExec }: ProxySettings,
-	{ runCommand, commandTimeoutMs }: UnitSteps,
-): Pick<Destination, "reloadedBy" | "reload" | "loadTimeoutMs"> {
+	{ haproxy, exec, isBalancer }: ProxySettings,
+	{ hasCommand, commandTimeoutMs }: UnitSteps,
+): Pick<Destination, "reloadedBy" | "canRepair" | "loadTimeoutMs"> {
 	const block = haproxy.blockFor(path);
 	const usesExec = exec !== undefined && exec.reloadSignal !== "none" && block?.reload === undefined;
 	const loadTimeoutMs = Math.max(loadTimeoutMsMin, (usesExec ? exec.timeoutMs : commandTimeoutMs) / 3);
-	if (!usesExec) return { reloadedBy: runCommand && "command", reload: runCommand, loadTimeoutMs };
 
-	const reload = async (isDown: boolean) => {
-		await runCommand?.();
-
-		// A program that outlives HAProxy's socket is another program, or an HAProxy that was asked to stop.
-		const leavesProgram = isDown && program.started() && (runCommand !== undefined || program.mayBeStopping());
-		if (!leavesProgram) await runExec();
-	};
-	if (!isBalancer) return { reloadedBy: "exec", reload, loadTimeoutMs };
-	return { reloadedBy: "balancer", reload: block === undefined ? reload : undefined, loadTimeoutMs };
+	if (!usesExec) return { reloadedBy: hasCommand ? "command" : undefined, canRepair: hasCommand, loadTimeoutMs };
+	if (!isBalancer) return { reloadedBy: "exec", canRepair: true, loadTimeoutMs };
+	return { reloadedBy: "balancer", canRepair: block === undefined, loadTimeoutMs };
 }
 
 /** The structure itself is nearly as large as the file, which has several megabytes with thousands of routes. */

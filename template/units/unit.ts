@@ -135,10 +135,6 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 
 	const runsCommands = !deps.dry && !deps.noCommands;
 	const hasCommand = runsCommands && command !== undefined;
-	const runOwnCommand = async (): Promise<void> => {
-		await haproxy.checkPorts();
-		await runAction("", command, actions.commandTimeoutMs);
-	};
 	// The marker file records that the command is still due, so that it runs even if we are killed after writing.
 	const needsMark = command !== undefined && runsCommands && deps.marksPending;
 	const pendingMark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
@@ -147,7 +143,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		members: unit.members.map(({ config }) => config),
 		waitMs: wait?.maxMs ?? 0,
 		commandTimeoutMs: actions.commandTimeoutMs,
-		runCommand: command && runOwnCommand,
+		hasCommand: command !== undefined,
 		rewrite: async (file: BundledFile) => {
 			// The text may be from an earlier run, whose secrets this process does not know.
 			await publishFiles([{ ...toPublishedFile(file), isSecret: true }], checkFile, fileCache);
@@ -223,8 +219,14 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		await pendingMark?.clear();
 	}
 
+	async function activateRestoredFiles(): Promise<void> {
+		await runAction("after restoring the old file: ", command, actions.commandTimeoutMs);
+		await haproxy.confirm();
+	}
+
 	/** Restores the files that the last write replaced. With `runsCommand`, also runs the command to activate them. */
-	const rollBack: NonNullable<RunnerTemplate["rollBack"]> = async ({ runsCommand }) => {
+	const rollBack: NonNullable<RunnerTemplate["rollBack"]> = async ({ runsCommand, isRepair }) => {
+		if (isRepair) return haproxy.rollBack(() => haproxy.restoreServers(), activateRestoredFiles);
 		if (lastWrite === undefined) return;
 		const publication = lastWrite;
 		const { changed } = publication;
@@ -237,8 +239,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		const reload = async () => {
 			// If no previous file existed, there is no need to run the command again.
 			if (!runsCommand || changed.every(({ previous }) => previous === undefined)) return;
-			await runAction("after restoring the old file: ", command, actions.commandTimeoutMs);
-			await haproxy.confirm();
+			await activateRestoredFiles();
 		};
 
 		await haproxy.rollBack(restore, reload);
@@ -260,7 +261,10 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			markPath: pendingMark.path,
 			recordFor: (text: string) => attemptRecord(pendingMark, actions, text),
 		}),
-		runCommand: runOwnCommand,
+		async runCommand() {
+			await haproxy.checkPorts();
+			await runAction("", command, actions.commandTimeoutMs);
+		},
 		confirm: () => haproxy.confirm(),
 		maintain: (progress) => haproxy.maintain(progress),
 		onChangeApplied,

@@ -190,6 +190,55 @@ test("a dead HAProxy is not ready until it is back", async () => {
 	await site.isReady(true);
 });
 
+test("without a socket, servers that fail verify are rolled back, also while the template fails", async () => {
+	const site = await prepare(call("api"));
+	site.edit("reload", (text) => text.replace("-f haproxy.cfg", "-f loaded.cfg"));
+	site.edit("bin/reload", (text) =>
+		text.replace("./reload", "sed s/haproxy.sock/other.sock/ haproxy.cfg >loaded.cfg; $&"),
+	);
+	const actions = `command = "reload" verify = "! grep -q 'server bad' loaded.cfg"`;
+	site.edit("tool.hcl", () => `template { source = "haproxy.ctmpl" destination = "haproxy.cfg" ${actions} }`);
+	site.start(["-config", "tool.hcl", "-watch-templates"]);
+	await site.isReady(true);
+
+	const bad = await site.addInstance("bad");
+	await site.logs("restored the old file");
+	await site.logs("Runtime API");
+	await site.fileLists(["a"]);
+	await site.serves(["a"]);
+	expect(site.reloads()).toBe(3);
+
+	site.save("{{ env }}");
+	await site.logs("wrong number of args");
+	await site.addInstance("b");
+	await site.logs("restored the old servers");
+	await site.fileLists(["a"]);
+
+	await bad.deregister();
+	await site.serves(["a", "b"]);
+	await eventually("the last reload", () => site.reloads() === 6);
+});
+
+test("servers that a block's socket refuses are reloaded, verified and rolled back, also with -once", async () => {
+	const site = await prepare(call("api"));
+	const socket = `${site.host}:9999`;
+	site.edit("haproxy.ctmpl", (text) => text.replace("global", `global\nstats socket ${socket} level user`));
+	const template = `source = "haproxy.ctmpl" destination = "haproxy.cfg" verify = "! grep -q 'server bad' haproxy.cfg"`;
+	const block = `socket = "${socket}" config = "haproxy.cfg" reload = "reload"`;
+	site.edit("tool.hcl", () => `template { ${template} } haproxy { ${block} }`);
+	expect(await site.run("-once", "-config", "tool.hcl")).toMatchObject({ exitCode: 0 });
+
+	const bad = await site.addInstance("bad");
+	expect(await site.run("-once", "-config", "tool.hcl")).toMatchObject({ exitCode: 14 });
+	await site.fileLists(["a"]);
+	expect(site.reloads()).toBe(3);
+
+	await bad.deregister();
+	await site.addInstance("b");
+	expect(await site.run("-once", "-config", "tool.hcl")).toMatchObject({ exitCode: 0 });
+	await site.serves(["a", "b"]);
+});
+
 test("a file of 0.7.0 is followed while the reload fails", async () => {
 	const site = await prepare(call("site=api"));
 	const section = "\t# disco-template: servers of site\n\t# disco-template: end of site\n";
