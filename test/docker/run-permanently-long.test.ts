@@ -108,9 +108,9 @@ async function importNginxImage(): Promise<void> {
 	const program = realpathSync(programPath("nginx-newest"));
 	const [archive, root] = [machine.path("/root/nginx.tar"), join(toolsDir, "images/node")];
 	const libraries = ["-C", dirname(dirname(program)), "--transform=s,^,usr/local/,S", "sbin/nginx", "lib"];
-	await succeed("tar", ["-cf", archive, "-C", root, "--exclude=./usr/local/bin/node", "."]);
+	await succeed("tar", ["-cf", archive, "-C", root, "--exclude=./usr/local", "."]);
 	await succeed("tar", ["-rf", archive, ...libraries]);
-	await machine.run("docker import -c 'STOPSIGNAL SIGQUIT' nginx.tar nginx:1.30-trixie; rm nginx.tar");
+	await machine.run("docker import nginx.tar nginx:1.30-trixie; rm nginx.tar");
 }
 
 beforeAll(async () => {
