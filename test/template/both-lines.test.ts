@@ -2,6 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync } from "node:fs";
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
+import { get } from "node:https";
 import type { AddressInfo } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -35,13 +36,13 @@ interface Sent {
 	readonly body?: Buffer;
 }
 
-/** The writes that nginx treats differently, by their method and by the size of their body. */
+/** The writes that nginx treats differently, by their method, and by whether their body fits into memory. */
 const writes: readonly Sent[] = [
 	{ method: "DELETE" },
 	{ method: "MKCOL" },
 	{ method: "PATCH", body: small },
 	...["POST", "PUT"].flatMap((method) =>
-		[small, large.subarray(0, 999_999), large].flatMap((body) => [
+		[small, large].flatMap((body) => [
 			{ method, body },
 			{ method, body, headers: { "transfer-encoding": "chunked" } },
 		]),
@@ -219,13 +220,29 @@ describe.each(["haproxy", "nginx", "nginx-newest"])("%s", (program) => {
 		await site.addInstance("s", { service: "shop" });
 		await start(site);
 
-		async function visit(path: string): Promise<string> {
+		async function visit(path: string, ...more: string[]): Promise<string> {
 			const options = ["-skL", "--noproxy", "*", "--connect-to", `::${site.host}:`, "-o", "/dev/null", "-d", "x"];
 			const result = "%{http_code} %{method} %{url_effective} %header{x-instance}";
-			return (await succeed("curl", [...options, "-w", result, `http://shop.localhost:8080${path}`])).trim();
+			return (await succeed("curl", [...options, ...more, "-w", result, `http://shop.localhost:8080${path}`])).trim();
 		}
 		expect(await visit("/cart?item=1")).toBe("200 POST https://shop.localhost:8443/cart?item=1 s");
 		expect(await visit("/api/orders")).toMatch(/^50[23] /);
+		expect(await visit("/api/orders", "-X", "PUT")).toMatch(/^50[23] /);
+
+		// nginx's buffers would hold back the events of an HTTPS response.
+		const events = get({
+			host: site.host,
+			port: 8443,
+			path: "/events",
+			rejectUnauthorized: false,
+			headers: {
+				host: "shop.localhost",
+				accept: "text/event-stream",
+			},
+		});
+		const [stream] = (await once(events, "response")) as [IncomingMessage];
+		expect(String((await once(stream, "data"))[0])).toContain("data: tick");
+		stream.destroy();
 
 		await site.addInstance("a");
 		await eventually("the path's service", async () => /^200 .* a$/.test(await visit("/api/orders")));

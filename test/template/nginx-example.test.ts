@@ -66,14 +66,52 @@ test("the variables add host names, and no name of a service is a keyword", asyn
 		expect(await statusOf(site, `http://${host}/`), host).toBe("404");
 });
 
-test("an access rule in a location applies to every kind of request", async () => {
+const kindsOfRequests = [[], ["-d", "x"], ["-X", "PUT"], ["-X", "DELETE"], ["-H", "Accept: text/event-stream"]];
+const addToServer = (site: Site, lines: string) =>
+	site.edit("nginx.ctmpl", (text) => text.replace("\t\t# Add your locations", () => `${lines}\n#`));
+
+test.each([
+	["closes a path", "", "deny all;", ["403", "200"]],
+	["opens a path", "deny all;", "allow all;", ["200", "403"]],
+])("an access rule that %s applies to every kind of request", async (_name, inServer, inLocation, expected) => {
 	const site = prepare();
-	site.edit("nginx.ctmpl", (text) => text.replace("# location /api/ {", "location /api/ { deny all;"));
+	addToServer(site, `${inServer} location /path/ { ${inLocation} try_files /.none $forward; }`);
 	await site.addInstance("a");
 	await serve(site);
 
-	for (const options of [[], ["-d", "x"], ["-X", "PUT"], ["-X", "DELETE"], ["-H", "Upgrade: websocket"]])
-		expect(await statusOf(site, "http://api.localhost/api/", ...options), options.join(" ")).toBe("403");
+	for (const options of kindsOfRequests) {
+		const statuses = ["/path/", "/"].map((path) => statusOf(site, `http://api.localhost${path}`, ...options));
+		expect(await Promise.all(statuses), options.join(" ")).toEqual(expected);
+	}
+});
+
+test("the commented password protects a service under each name and path, and no other service", async () => {
+	const site = prepare();
+	site.edit("nginx.ctmpl", (text) => text.replaceAll(/# (map "\$service|auth_basic)/g, "$1"));
+	addToServer(site, "location /admin/ { set $service admin; try_files /.none $forward; }");
+	for (const service of ["admin", "api"]) await site.addInstance(service, { service });
+	await serve(site);
+
+	for (const options of kindsOfRequests) {
+		for (const url of ["admin.localhost", "ADMIN.service.consul", "api.localhost/admin/"])
+			expect(await statusOf(site, `http://${url}`, ...options), url).toBe("401");
+		expect(await statusOf(site, "http://api.localhost/", ...options)).toBe("200");
+	}
+});
+
+test("rules can read the service, and a subrequest does not change it", async () => {
+	const site = prepare();
+	addToServer(
+		site,
+		`if ($service = admin) { return 403; }
+		location = /login { return 204; }
+		location /api/ { set $service api; auth_request /login; try_files /.none $forward; }`,
+	);
+	for (const service of ["admin", "api", "web"]) await site.addInstance(service, { service });
+	await serve(site);
+
+	expect(await statusOf(site, "http://admin.localhost/")).toBe("403");
+	expect(await statusOf(site, "http://web.localhost/api/", "-w", "%header{x-instance}")).toBe("api");
 });
 
 test("root's workers can store a body, although they cannot enter the directory", async () => {
@@ -122,7 +160,7 @@ test("the script signals neither another program nor another nginx with the save
 
 test.each([
 	["nonsense;", 'unknown directive "nonsense"'],
-	["daemon off;", '"daemon" directive is duplicate'],
+	["daemon off;", 'remove the "daemon" line'],
 ])("the script refuses a file with %s", async (line, cause) => {
 	const site = prepare();
 	writeFileSync(site.path("nginx.conf"), `${line}\n${await render(site)}`);
