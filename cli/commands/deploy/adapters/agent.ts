@@ -16,6 +16,7 @@ import {
 import { hasAddress } from "../../../../registrator/mapping/route-keys.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";
+import { isHttpAddress } from "../plan/labels.ts";
 import { type RouteStatus, type StatusRoute, toRouteStatus } from "../plan/route-status.ts";
 import type { Maintenance, MaintenanceMode } from "./maintenance.ts";
 
@@ -98,7 +99,7 @@ export class DirectAgent {
 				service: Service,
 				container,
 				hasRoute: hasAddress(new Map(meta)) || routeTags.length > 0,
-				isHttp: [...addresses, ...routeTags].some((text) => !/^(?:tcp|tls):|proto=tcp/i.test(text)),
+				isHttp: [...addresses, ...routeTags].some(isHttpAddress),
 				isStarting: checks.some(isStartingCheck),
 				isDraining: checks.some(({ Notes }) => Notes === replacementReason),
 				...(failing && { failingCheck: `${failing.Name}: ${failing.Output || failing.Notes}` }),

@@ -7,6 +7,8 @@ export const routeLabelPattern = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
 /** Matches the route labels of nginx-proxy and caddy-docker-proxy, which disco also understands. */
 const foreignRouteLabelPattern = /^(?:VIRTUAL_HOST|caddy(?:_\d+)?)$/;
 const traefikRuleLabelPattern = /^traefik\.\w+\.routers\..+\.rule$/i;
+const traefikHttpRuleLabelPattern = /^traefik\.http\.routers\..+\.rule$/i;
+const tagsLabelPattern = /^SERVICE_(?:\d+_)?TAGS$/i;
 
 /**
  * Returns the new version's non-empty environment variables and labels as one list, because the registrator treats both
@@ -24,6 +26,20 @@ export function listNewVersionLabels({ service: { definition }, image }: Version
 
 export function declaresRoute(versions: Versions): boolean {
 	return listNewVersionLabels(versions).some(([name]) => routeLabelPattern.test(name));
+}
+
+/** Returns whether a route's address or Fabio tag is for HTTP, as opposed to TCP or TLS. */
+export function isHttpAddress(text: string): boolean {
+	return !/^(?:tcp|tls):|proto=tcp/i.test(text);
+}
+
+/** Returns whether the labels declare an HTTP route, in disco's own form or in that of another proxy. */
+export function declaresHttpRoute(versions: Versions): boolean {
+	return listNewVersionLabels(versions).some(([name, value]) => {
+		if (routeLabelPattern.test(name)) return isHttpAddress(value);
+		if (tagsLabelPattern.test(name)) return value.includes("urlprefix-") && isHttpAddress(value);
+		return foreignRouteLabelPattern.test(name) || traefikHttpRuleLabelPattern.test(name);
+	});
 }
 
 /** Returns whether the new version claims one of this container's route addresses. */
