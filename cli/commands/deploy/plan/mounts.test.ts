@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { changedMounts, writablePaths } from "./mounts.ts";
+import { changedMounts, findMovedVolume, writablePaths } from "./mounts.ts";
 
 const volume = { type: "volume", source: "db", target: "/data" };
 const versions = (definition: object, Mounts: object[] = []) =>
@@ -16,4 +16,21 @@ it.each([
 
 it.each(["volume", "bind"])("a new mount of the type %s is a change", (type) => {
 	expect(changedMounts(versions({ volumes: [{ ...volume, type }] }))).toEqual(["/data"]);
+});
+
+it.each([
+	[["/db"], "/db/data", "from /db/data to /db"],
+	[["/db/data/18"], "/db/data", "from /db/data to /db/data/18"],
+	[["/srv"], "/db/data", "from /db/data to /srv"],
+	[["/db/data/"], "/db/data", undefined],
+	[["/db/data", "/cache"], "/db/data", undefined],
+	[[], "/db/data", undefined],
+	[["/db"], "/db", undefined],
+])("an image with the volumes %j and a mount at %s has moved its volume: %s", (paths, target, move) => {
+	const service = { definition: { volumes: [{ ...volume, target }] } };
+	const image = { Config: { Volumes: Object.fromEntries(paths.map((path) => [path, {}])) } };
+	const Mounts = [{ Type: "volume", RW: true, Destination: "/db/data" }];
+	const containers = [{ Config: { Volumes: { "/db/data": {} } }, Mounts }];
+
+	expect(findMovedVolume({ service, image, containers } as never)).toBe(move);
 });
