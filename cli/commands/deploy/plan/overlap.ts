@@ -1,6 +1,7 @@
 import type { Container } from "./container.ts";
 import { listNewVersionLabels, routeLabelPattern } from "./labels.ts";
 import { anonymousVolumes, hasConcurrentWriters, type Versions, writablePaths } from "./mounts.ts";
+import type { Project, Service } from "./project.ts";
 
 const automaticPortPattern = /^0?$/;
 /** Matches `SERVICE_ID`, and `SERVICE_80_ID` for a single port. */
@@ -25,6 +26,15 @@ export function overlapObstacle(
 
 	const advice = hasRoute && other === undefined ? ", which a service with a route does not need" : "";
 	return `it publishes a fixed port${advice}`;
+}
+
+/**
+ * Returns an obstacle if another service uses this one's network. While both versions run, Compose would attach that
+ * service to the old container, and it would lose its network when that one is removed.
+ */
+export function sharedNetworkObstacle({ name }: Service, { all }: Project): string | undefined {
+	const sidecar = all.find(({ definition, replicas }) => definition.network_mode === `service:${name}` && replicas > 0);
+	return sidecar && `${sidecar.name} uses its network`;
 }
 
 function findObstacle(versions: Versions, hasRoute: boolean, peers: readonly Container[]): string | undefined {

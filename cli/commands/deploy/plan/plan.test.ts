@@ -82,6 +82,11 @@ describe("the planner", () => {
 		expect(plan({ web: { ...routed, ...fields } })[0]?.action).toBe("start-first");
 	});
 
+	it("never overlaps a service whose network another one uses", () => {
+		const [web] = plan({ web: { ...routed, ...startFirst }, vpn: { image: "vpn", network_mode: "service:web" } });
+		expect(web).toMatchObject({ action: "stop-first", reason: "vpn uses its network" });
+	});
+
 	it("says if a routed service stops first only for its published port", () => {
 		const reason = (fields: Definition) =>
 			plan({ web: { ...routed, ports: [{ published: "80" }], ...fields } })[0]?.reason;
