@@ -39,7 +39,7 @@ export class Dependents {
 	 */
 	async inspectUsage(run: Run): Promise<{ isListening: boolean; isNeeded: boolean }> {
 		const previous = this.#target.previous.find(isRunning);
-		const dependents = await this.#readRunning();
+		const dependents = await this.readRunning();
 		if (previous === undefined || dependents.length === 0) return { isListening: false, isNeeded: false };
 
 		// A service without a port may listen on a Unix socket in a volume that it shares with a dependent.
@@ -51,7 +51,7 @@ export class Dependents {
 	/** Makes the balancers hold new requests to the dependents, and waits for open requests to finish. */
 	async hold(run: Run): Promise<void> {
 		const { host } = this.#target;
-		const containers = await this.#readRunning();
+		const containers = await this.readRunning();
 		const instances = instancesOf(containers, await host.agent.instances()).filter(({ isHttp }) => isHttp);
 		if (instances.length === 0 || run.journal.held.has(this)) return;
 
@@ -75,7 +75,7 @@ export class Dependents {
 		const { host, projectContainers } = this.#target;
 		const proxies: Container[] = [];
 
-		for (const container of await this.#readRunning()) {
+		for (const container of await this.readRunning()) {
 			// Skip a container whose network namespace other containers use, because a restart would cut them off.
 			const sharesItsNetwork = projectContainers.some(
 				({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`,
@@ -97,7 +97,7 @@ export class Dependents {
 
 		// Also start any proxy that we restarted earlier and that has since exited, which nginx does if its upstream is
 		// down.
-		const [running, proxies] = [await this.#readRunning(), await this.findCachingProxies()];
+		const [running, proxies] = [await this.readRunning(), await this.findCachingProxies()];
 		const stopped = (await this.#target.host.containers()).filter(
 			(each) => isAmong(this.#restarted, each) && !isAmong(running, each),
 		);
@@ -137,7 +137,7 @@ export class Dependents {
 		for await (const elapsedMs of pollTicks(run)) if ((await health.hasPassed()) || elapsedMs > run.readyMs) return;
 	}
 
-	async #readRunning(): Promise<readonly Container[]> {
+	async readRunning(): Promise<readonly Container[]> {
 		const { host, dependents } = this.#target;
 		if (dependents.length === 0) return [];
 		return (await host.containers()).filter((each) => isRunning(each) && dependents.includes(serviceName(each)));
