@@ -113,7 +113,7 @@ async function checkFailure(world: World, scenario: Scenario, report: Report): P
 	if (isGood(version) && !movesData) expect(interruption).toBeDefined();
 
 	// Only a service that may have converted its data stays, and then the last line names the way back.
-	const kept = /^Failed, and (.+) is not rolled back\./.exec(report.Text)?.[1]?.split(", ") ?? [];
+	const kept = [...report.Text.matchAll(/, and (\S+) is left /g)].map(([, name]) => name);
 	const mayStay = version.database === undefined || version.database === "crashes" ? [] : ["db"];
 	expect(mayStay).toEqual(expect.arrayContaining(kept));
 	if (kept.length > 0) expect(report.Text).toMatch(new RegExp(`: disco rollback ${kept.join(" ")}$`));

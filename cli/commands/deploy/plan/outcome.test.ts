@@ -9,7 +9,7 @@ const choices = {
 	outages: [undefined, [], down],
 	alsoDown: [undefined, [], [{ route: "blog.test", reason: "it has no instance" }]],
 	touched: [[], ["web"]],
-	unfinished: [[], ...["image", "settings", "none"].map((wayBack) => [{ name: "db", wayBack }])],
+	unfinished: [[], ...["image", "settings", "none"].map((wayBack) => [{ name: "db", wayBack, images: ["db:2"] }])],
 };
 const endings = Object.entries(choices).reduce<object[]>(
 	(all, [name, values]) => all.flatMap((ending) => values.map((value) => ({ ...ending, [name]: value }))),
