@@ -22,7 +22,7 @@ export interface DeploymentProgress {
 	readonly Since: string;
 	/** For each unfinished `SERVICE@NODE`, the short IDs of the containers that a rollback keeps. */
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
-	/** Set while the last run is unfinished: the position of the release that `disco rollback` then returns to. */
+	/** Set after an unfinished or failed run: the position of the release that `disco rollback` then returns to. */
 	readonly RollbackIndex?: number;
 	/** The addresses that the new version no longer has. Their loss is no failure while the command holds its lock. */
 	readonly Removing?: readonly string[];

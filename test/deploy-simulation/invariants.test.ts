@@ -584,6 +584,38 @@ test("a rollback refuses to undo an unfinished change of settings", async () => 
 	expect([(await world.deploy(wrong, { isRollback: true }))?.Outcome, world.versions()]).toEqual(["refused", [2]]);
 });
 
+test("a rollback refuses to give the running release the variables of a lost command", async () => {
+	const world = await runningWorld({ hasUploads: true });
+	const wrong = { ...first, number: 3, setting: "wrong" };
+	await world.deploy({ ...first, number: 2 });
+	void world.cluster.upload(20, 20, 100_000);
+	await world.deploy(wrong, { interruption: { kind: "kill", afterMs: 5_000 } });
+
+	expect((await world.deploy(wrong, { isRollback: true }))?.Text).toContain("only give it your new variables");
+});
+
+test.each([
+	{ broken: [2, 3], version: 1 },
+	{ broken: [2], version: 3 },
+	{ broken: [2, 3], composed: 4, version: 4 },
+])("a failed rollback skips its target only if the newer release fails too: %j", async (row) => {
+	const world = await runningWorld({});
+	const third = { ...first, number: 3 };
+	for (const number of [2, 3]) await world.deploy({ ...first, number });
+	for (const image of world.dockers[0]?.names.values() ?? [])
+		if (row.broken.includes(image.version)) Object.assign(image, { behaviour: "never-listens" });
+
+	const report = await world.deploy(third, { isRollback: true });
+	expect(report?.Text.includes("The next rollback skips this release")).toBe(row.broken.includes(3));
+
+	// After plain Compose has deployed a release, the target is the one before it, which is broken here.
+	if (row.composed) await world.composeUp({ ...first, number: row.composed });
+	await world.wait(5_000);
+	await world.deploy(third, { isRollback: true });
+	expect(world.versions()).toEqual([row.version]);
+	expect(world.lines.join("\n").includes("web:4 -> web:3")).toBe(row.composed !== undefined);
+});
+
 const failedFixes: readonly Version[] = [
 	{ number: 2, behaviour: "crashes", setting: "changed" },
 	{ number: 3, behaviour: "crashes" },
@@ -606,10 +638,22 @@ test.each([{}, { restarts: true }, { hasUploads: true }, { hasUploads: true, res
 			for (let left = 2; left > 0 && !world.works(); left--)
 				await world.deploy(fix, { isRollback: true, services: ["web"] });
 			expect([world.versions(), world.works()], world.lines.join("\n")).toEqual([[1], true]);
-			expect(world.lines.join("\n")).toContain("skipping the last completed release");
+			expect(world.lines.join("\n")).toMatch(/skipping the last completed release|next rollback skips this release/);
 		}
 	},
 );
+
+test("a rollback gets past an unhealthy release that a change of settings has not cured", async () => {
+	const world = await runningWorld({ hasUploads: true, hasQuickChecks: true });
+	const fix: Version = { number: 2, behaviour: "unhealthy", setting: "changed" };
+	await world.deploy({ ...first, number: 2 });
+	for (const { image } of world.dockers[0]?.running("web") ?? []) Object.assign(image, { behaviour: "unhealthy" });
+	await world.wait(30_000);
+	await world.deploy(fix, { timeoutMs: 40_000 });
+
+	await world.deploy(fix, { isRollback: true });
+	expect([world.versions(), world.works()]).toEqual([[1], true]);
+});
 
 test("a release that exits with an error when a lost command stops it is still the target", async () => {
 	const world = await runningWorld({ hasUploads: true });
