@@ -24,6 +24,8 @@ export interface DeploymentProgress {
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
 	/** Set after an unfinished or failed run: the position of the release that `disco rollback` then returns to. */
 	readonly RollbackIndex?: number;
+	/** The pending databases (`SERVICE@NODE`) whose new image has not been ready yet. Absent in records of 0.8.0. */
+	readonly Converting?: readonly string[];
 	/** The addresses that the new version no longer has. Their loss is no failure while the command holds its lock. */
 	readonly Removing?: readonly string[];
 	/** Absent in records written by 0.5.0. */
@@ -93,7 +95,7 @@ export function parseDeploymentKey(key: string, kind: KeyKind): string | undefin
 
 /** Parses the value of a `lock` key. Returns undefined if it is not in the format that `disco deploy` writes. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
-	const { Author, Since, Pending, Gates, RollbackIndex, Removing } = parseObject(text);
+	const { Author, Since, Pending, Gates, RollbackIndex, Converting, Removing } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const validPending = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
@@ -101,6 +103,7 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 		Author,
 		Since,
 		...(typeof RollbackIndex === "number" && { RollbackIndex }),
+		...(Converting !== undefined && { Converting: toStrings(Converting) }),
 		...(Removing !== undefined && { Removing: toStrings(Removing) }),
 		Pending: Object.fromEntries(validPending),
 		...(Gates !== undefined && { Gates: parseGates(Gates) }),

@@ -9,7 +9,10 @@ const commandPattern = /disco (deploy|rollback)(?! -list)((?: (?:web|db)\b)*)/g;
 export function readAdvice({ commands }: World): [Version, CommandOptions] | undefined {
 	const last = commands.at(-1);
 	if (last?.report === undefined || !hasFailed(last)) return undefined;
-	const { version, report } = last;
+	const { version, options, report } = last;
+
+	const stopped = /run docker compose stop (\w+), and then this command again/.exec(report.Text)?.[1];
+	if (stopped !== undefined) return [version, { ...options, stopped }];
 
 	const skipped = /^not rolling back (.+?), because .* pass its name/.exec(report.Text)?.[1];
 	if (skipped !== undefined) return [version, { isRollback: true, services: skipped.split(", ") }];
@@ -24,7 +27,15 @@ export function readAdvice({ commands }: World): [Version, CommandOptions] | und
 		return deployed && [deployed.version, {}];
 	}
 
-	// A new version is the fix for a bad application. Otherwise, the user finds nothing to fix.
-	const isFixed = report.Text.includes("Fix the cause") && version.behaviour !== "good";
-	return [isFixed ? { ...version, number: version.number + 1, behaviour: "good" } : version, {}];
+	// A new version is the fix for a bad application, and for a database that never starts. Otherwise, the user finds
+	// nothing to fix.
+	const isDatabaseStuck = version.database === "never-listens";
+	const isFixed = report.Text.includes("Fix the cause") && (version.behaviour !== "good" || isDatabaseStuck);
+	const fixed: Version = {
+		...version,
+		number: version.number + 1,
+		behaviour: "good",
+		...(isDatabaseStuck && { database: "good" }),
+	};
+	return [isFixed ? fixed : version, {}];
 }

@@ -254,6 +254,7 @@ export class DockerModel {
 			...{ Id: id, Name: name, Image: image.Id, RestartCount: container.restarts, Config, HostConfig },
 			State: {
 				Status: status,
+				StartedAt: new Date(this.#clock.nowMs() - this.#clock.monotonicMs() + container.startedMs).toISOString(),
 				ExitCode: exitCode,
 				OOMKilled: false,
 				...(health && { Health: { Status: health, Log } }),

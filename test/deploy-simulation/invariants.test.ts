@@ -105,18 +105,18 @@ async function checkSuccess(world: World, scenario: Scenario): Promise<void> {
 	expect([world.versions(), world.works()]).toEqual([[1], true]);
 }
 
-/** Checks that a failure leaves the previous version serving, or names the command that restores it. */
+/** Checks that a failure leaves the previous version serving, or names the command that goes forward. */
 async function checkFailure(world: World, scenario: Scenario, report: Report): Promise<void> {
 	const { shape, version, interruption } = scenario;
 	const movesData = version.directory !== undefined && (shape.hasUploads || shape.hasDatabase);
 	if (movesData) expect(report.Outcome).toBe("refused");
 	if (isGood(version) && !movesData) expect(interruption).toBeDefined();
 
-	// Only a service that may have converted its data stays, and then the last line names the way back.
+	// Only a service that may have converted its data stays, and then the last line does not offer its rollback.
 	const kept = [...report.Text.matchAll(/, and (\S+) is left /g)].map(([, name]) => name);
 	const mayStay = version.database === undefined || version.database === "crashes" ? [] : ["db"];
 	expect(mayStay).toEqual(expect.arrayContaining(kept));
-	if (kept.length > 0) expect(report.Text).toMatch(new RegExp(`: disco rollback ${kept.join(" ")}$`));
+	if (kept.length > 0) expect(report.Text).toMatch(/go forward .*: disco deploy$/);
 	if (report.Outcome !== "refused") expect(report.Text.includes("No route is down.")).toBe(world.works());
 
 	expect([world.versions(), world.works(), world.works("/page")]).toEqual([[1], true, true]);
@@ -332,12 +332,12 @@ test("the rollback of a worker does not release the requests that wait for the a
 	expect(failedVisits(world)).toBe(0);
 });
 
-test("each attempt with a database that fails names the way back", async () => {
+test("each attempt that keeps a new database advises going forward", async () => {
 	const world = await runningWorld({ hasDatabase: true });
 	const version: Version = { number: 2, behaviour: "crashes", database: "good" };
 
 	for (let attempt = 0; attempt < 2; attempt++)
-		expect((await world.deploy(version))?.Text).toMatch(/No route is down\. .*: disco rollback db$/);
+		expect((await world.deploy(version))?.Text).toMatch(/No route is down\. .*go forward .*: disco deploy$/);
 });
 
 const databaseVersions = ({ dockers }: World) =>
@@ -346,8 +346,9 @@ const databaseVersions = ({ dockers }: World) =>
 describe.each([false, true])("with a restart policy: %s", (restarts) => {
 	test.each([
 		{ database: "converts", hasQuickChecks: true, Outcome: "deployed", version: 2 },
-		{ database: "very-slow", hasQuickChecks: true, Outcome: "failed", version: 2 },
-		{ database: "very-slow", Outcome: "failed", version: 2 },
+		{ database: "very-slow", hasQuickChecks: true, Outcome: "deployed", version: 2 },
+		{ database: "very-slow", Outcome: "deployed", version: 2 },
+		{ database: "never-listens", Outcome: "failed", version: 2 },
 		{ database: "unhealthy", hasQuickChecks: true, Outcome: "failed", version: 2 },
 		{ database: "crashes-later", hasQuickChecks: true, Outcome: "failed", version: 2 },
 		{ database: "crashes-later", Outcome: "failed", version: 2 },
@@ -396,6 +397,29 @@ test("a conversion outlasts its deadline, and the next run completes the deploym
 
 	expect((await world.deploy(version, { timeoutMs: 30_000 }))?.Text).toContain("db may still be converting its data");
 	expect([(await world.deploy(version))?.Outcome, world.dataRisks]).toEqual(["deployed", []]);
+});
+
+test.each([{}, { hidesDatabase: true }, { hasQuickChecks: true }])(
+	"the next command does not stop a database before it listens: %j",
+	async (shape) => {
+		const world = await runningWorld({ hasDatabase: true, ...shape });
+		const upgrade: Version = { number: 2, behaviour: "good", database: "converts-silently" };
+		const next = { ...upgrade, number: 3 };
+		await world.deploy(upgrade, { timeoutMs: 10_000 });
+
+		for (const options of [{ isRollback: true, services: ["db"] }, { timeoutMs: 10_000 }])
+			expect((await world.deploy(next, options))?.Text).toContain("run docker compose stop db");
+		expect([(await world.deploy(next))?.Outcome, world.dataRisks]).toEqual(["deployed", []]);
+	},
+);
+
+test("the next command replaces a service with data that did not listen before either", async () => {
+	const world = new World({ ...plain, hasDatabase: true, hidesDatabase: true });
+	const worker: Version = { ...first, database: "never-listens" };
+	await world.deploy(worker);
+	await world.deploy({ ...worker, number: 2 }, { services: ["db"], interruption: { kind: "kill", afterMs: 450 } });
+
+	expect([(await world.deploy({ ...worker, number: 3 }))?.Outcome, databaseVersions(world)]).toEqual(["deployed", [3]]);
 });
 
 test("a first start waits for an unhealthy database that the application requires to be healthy", async () => {

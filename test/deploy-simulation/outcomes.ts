@@ -62,11 +62,12 @@ function describeOutcome(world: World): string {
 
 function describeCommand(command: Command): string {
 	const { version, options, report, durationMs } = command;
-	const { isRollback, services = [], timeoutMs, interruption } = options;
+	const { isRollback, services = [], timeoutMs, interruption, stopped } = options;
 
 	const behaviours = [version.behaviour !== "good" && version.behaviour, version.database && `db ${version.database}`];
 	const traits = behaviours.filter(Boolean).join(", ");
 	const words = [
+		stopped && `stop ${stopped} and`,
 		isRollback ? "rollback" : `deploy v${version.number}${traits && ` (${traits})`}`,
 		...services,
 		timeoutMs && `-timeout ${seconds(timeoutMs)}`,

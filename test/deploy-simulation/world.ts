@@ -26,6 +26,8 @@ export interface CommandOptions extends Partial<UserOptions> {
 	/** The hosts that the command lists with -H (default: all). */
 	readonly nodes?: readonly string[];
 	readonly interruption?: Interruption | undefined;
+	/** A service that the user stops with Compose before the command. */
+	readonly stopped?: string;
 }
 
 /** A command that has ended. It has no report if it was killed. */
@@ -146,10 +148,13 @@ export class World {
 
 	/** Returns undefined if the command was killed. */
 	async deploy(version: Version, options: CommandOptions = {}): Promise<Report | undefined> {
-		const { isRollback, nodes, interruption, timeoutMs, ...choices } = options;
+		const { isRollback, nodes, interruption, timeoutMs, stopped, ...choices } = options;
 		const { clock, cluster } = this;
 		const { project, registry } = describeProject(this.#shape, version);
 		const [aborted, killed] = [new AbortController(), new AbortController()];
+
+		for (const docker of stopped === undefined ? [] : this.dockers)
+			for (const container of docker.running(stopped)) await this.#until(docker.stop(container));
 
 		// A killed command makes no more calls, but Docker and Compose complete the call in progress.
 		const killable = <Calls extends object>(calls: Calls): Calls =>

@@ -9,6 +9,7 @@ const choices = {
 	outages: [undefined, [], down],
 	alsoDown: [undefined, [], [{ route: "blog.test", reason: "it has no instance" }]],
 	touched: [[], ["web"]],
+	databases: [[], ["db"]],
 	unfinished: [[], ...["image", "settings", "none"].map((wayBack) => [{ name: "db", wayBack, images: ["db:2"] }])],
 };
 const endings = Object.entries(choices).reduce<object[]>(
@@ -33,6 +34,14 @@ it("every last line says whether the routes work, and every failure says what to
 		if (outcome === "failed") expect(text).toMatch(/: disco (?:deploy|rollback) -H m1|Fix the cause/);
 		else expect(ending.outages).toEqual([]);
 	}
+});
+
+it("no last line leads a database back to its older image", () => {
+	const isKept = ({ course, databases, unfinished }: Ending) =>
+		course === "reverted" && databases.length > 0 && unfinished.length > 0;
+
+	for (const ending of endings.filter(isKept))
+		expect(decideOutcome(ending).text).not.toMatch(/disco rollback|previous Compose file/);
 });
 
 it("a rollback never ends with Deployed", () => {

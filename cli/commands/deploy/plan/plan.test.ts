@@ -37,6 +37,7 @@ const emptyHost = {
 	images: new Map([["stateful", { Id: "sha256:2", Config: { Volumes: { "/data/": {} } } }]]),
 	instances: [],
 	pending: {},
+	converting: new Set<string>(),
 	orphans: [],
 	removesOrphans: false,
 };

@@ -16,6 +16,7 @@ export class Start extends Rollout {
 		// Give the containers time to recover from crashes, except for an unchanged service without a route. If such a
 		// service keeps crashing, waiting for it would delay every deployment.
 		super(target, run, target.hasRoute || !isUnchanged(target));
+		this.monitor.mustListen = target.wasLeftConverting;
 	}
 
 	/** Starts the containers without waiting for them, because the service may need another one that starts later. */
@@ -41,6 +42,7 @@ export class Start extends Rollout {
 	async awaitServing(): Promise<void> {
 		const { monitor, run, target } = this;
 		await this.awaitStep(monitor.waitUntil("ready"));
+		run.journal.converting.delete(target.key);
 
 		if (run.journal.switches.delete(target.key)) await run.journal.save();
 		monitor.isSwitchedOn = true;

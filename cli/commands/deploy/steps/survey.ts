@@ -85,6 +85,7 @@ async function surveyHost(
 		images,
 		instances,
 		pending: journal.pending,
+		converting: journal.converting,
 	};
 	const updates = planHost(project, { ...state, removesOrphans: userOptions.removesOrphans });
 

@@ -1,0 +1,59 @@
+/** Keeps a command from stopping a database that an earlier one has left in the first start of a new image. */
+import { pollTicks } from "../context.ts";
+import { deployError } from "../errors.ts";
+import { formatSeconds } from "../output.ts";
+import { type Container, isInFirstRun } from "../plan/container.ts";
+import { mayBeDatabase } from "../plan/keep-rule.ts";
+import type { Ending } from "../plan/outcome.ts";
+import { isReplacement } from "../plan/plan.ts";
+import type { Session } from "../session.ts";
+import { isListening } from "./commands.ts";
+import { readContainers, type Target } from "./target.ts";
+
+const pollMs = 1_000;
+
+/**
+ * Returns once the plan would interrupt no conversion. A deployment waits for the rest of the conversion's time, and
+ * then refuses. A rollback refuses immediately, because waiting would only lead the older image to converted data.
+ */
+export async function awaitConversion(command: Ending["command"], target: Target, session: Session): Promise<void> {
+	const { action, wasLeftConverting, service, dataPath, host, onHost } = target;
+	if (!wasLeftConverting || !isReplacement(action) || !mayBeDatabase(target)) return;
+
+	const { output, conversionMs, userOptions } = session;
+	const stop = `docker compose stop ${service.name}${onHost}`;
+	let isAnnounced = false;
+
+	for await (const _ of pollTicks(session, pollMs)) {
+		const container = await findConverting(target, session);
+		if (container === undefined) return;
+
+		const state = `${container.Name}${onHost} does not listen yet, and may still be converting the data in ${dataPath}`;
+		const ageMs = (await host.engine.nowMs()) - Date.parse(container.State.StartedAt ?? "");
+		const mayWait = command === "deploy" && ageMs < conversionMs;
+		if (!mayWait)
+			throw deployError(
+				`${state}. Read its log, and wait until it is ready. If the log shows that it is stuck, run ${stop}, and then this command again`,
+			);
+
+		if (!isAnnounced)
+			output.line(
+				`${state}; waiting for up to ${formatSeconds(conversionMs - ageMs)} (-timeout). If its log shows that it is stuck, run ${stop}`,
+			);
+		isAnnounced = true;
+		if (userOptions.isDryRun) return;
+	}
+}
+
+/** Returns a container that is in its first run, and neither listens nor is healthy. */
+async function findConverting(target: Target, session: Session): Promise<Container | undefined> {
+	for (const container of (await readContainers(target)).filter(isInFirstRun)) {
+		const { Health } = container.State;
+		if (Health?.Status === "healthy") continue;
+
+		// If the image cannot tell whether it listens, only a health check can show that it is not ready.
+		const listens = await isListening(target.host.engine, container, session);
+		if (listens === false || (listens === undefined && Health !== undefined)) return container;
+	}
+	return undefined;
+}
