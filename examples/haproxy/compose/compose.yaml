@@ -2,7 +2,8 @@
 services:
   haproxy:
     image: haproxy:3.2-trixie
-    restart: unless-stopped
+    # After a crash, Docker can take a container with "unless-stopped" for one that you have stopped.
+    restart: always
     # The agent listens on the host's loopback, and the host reaches the containers of all networks.
     network_mode: host
     labels:

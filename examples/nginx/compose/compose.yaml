@@ -3,7 +3,8 @@ services:
   nginx:
     image: nginx:1.30-trixie
     user: "101:101"
-    restart: unless-stopped
+    # After a crash, Docker can take a container with "unless-stopped" for one that you have stopped.
+    restart: always
     # The agent listens on the host's loopback, and the host reaches the containers of all networks.
     network_mode: host
     labels:
