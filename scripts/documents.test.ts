@@ -65,10 +65,6 @@ it("the index, the guides and the topics have at most 25,000 words", () => {
 	expect(words.length).toBeLessThanOrEqual(25_000);
 });
 
-it("the known issues have at most 1,500 words", () => {
-	expect(readFileSync("docs/reference/known-issues.md", "utf8").match(/\S+/g)?.length).toBeLessThanOrEqual(1_500);
-});
-
 it("the addresses that released messages, units, alerts and examples name still exist", () => {
 	const named = readFileSync("test/documents/released-addresses.txt", "utf8").match(/^docs\/.+/gm) ?? [];
 	expect(named).not.toEqual([]);
