@@ -1,6 +1,7 @@
 import type { Problem, ProblemCode, Verdict, VerdictOverview } from "../../../lib/api/index.ts";
 import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { formatServingCount } from "../../../lib/api/verdict/service-rows.ts";
+import { selectShownProblems } from "../../../lib/api/verdict/shown-problems.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { formatColumns, oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
@@ -31,10 +32,7 @@ export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
 	const { Status, Headline, Problems: allProblems, Overview: overview } = verdict;
 	const { width } = screen;
 
-	// Omit the problems that another problem already covers (`IsDetail`), unless there are no others.
-	const mainProblems = allProblems.some(({ IsDetail }) => !IsDetail)
-		? allProblems.filter(({ IsDetail }) => !IsDetail)
-		: allProblems;
+	const mainProblems = selectShownProblems(allProblems);
 	const withCodes = (codes: readonly ProblemCode[]) => mainProblems.filter(({ Code }) => codes.includes(Code));
 
 	// The verdict lists only a limited number of problems, but `Counts` includes all of them.

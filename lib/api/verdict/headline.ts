@@ -1,5 +1,6 @@
 import { noAgentCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
 import { lostMachineCodes } from "./finding.ts";
+import { selectShownProblems } from "./shown-problems.ts";
 
 /**
  * A kind of problem, and the phrases that describe it in a headline. The plural phrase follows a count ("2 disks are
@@ -65,14 +66,9 @@ export function buildHeadline(problems: readonly Problem[], { leftOut, isAllChec
 	if (problems.length === 0)
 		return isAllChecked ? "Everything is healthy" : "No problem was found, but not everything could be checked";
 
-	// Details are ignored, because other problems cover them. However, checks and services are read at slightly different
-	// times, so the covering problem may be missing. If there are only details, they are counted instead.
-	const hasMainProblem = problems.some(({ IsDetail }) => !IsDetail);
-	const mainProblems = hasMainProblem ? problems.filter(({ IsDetail }) => !IsDetail) : problems;
-
 	const counts = new Map<ProblemKind | undefined, number>();
 	const addToCount = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
-	for (const { Code, Severity, IsHanging } of mainProblems)
+	for (const { Code, Severity, IsHanging } of selectShownProblems(problems))
 		addToCount(IsHanging && Code === "route-degraded" ? hangKind : findKind(Code, Severity), 1);
 	for (const [code, leftOutCount] of Object.entries(leftOut))
 		addToCount(findKind(code as ProblemCode, "warning"), leftOutCount);

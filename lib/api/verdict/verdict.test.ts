@@ -114,6 +114,17 @@ it("says in the headline that a site hangs", () => {
 	expect([Headline, Problems]).toMatchObject(["A site hangs", [{ Code: "route-degraded", IsHanging: true }]]);
 });
 
+it("takes its level from the problems that it shows", () => {
+	const check = { Node: "n1", CheckID: "http", Name: "", Status: "critical", Notes: "", Output: "" } as const;
+	const unhealthy = [{ ...check, ServiceID: "shop-1", ServiceName: "shop" }];
+	const status = (InstancesCritical: number) =>
+		judged({ unhealthy, summaries: [service("shop", { InstancesCritical })] }).Status;
+
+	expect([status(1), status(2)]).toEqual(["warning", "failure"]);
+	// The summary is older than the check, so the check is shown.
+	expect(status(0)).toBe("failure");
+});
+
 it("counts all services that are down, and lists a thousand", () => {
 	const summaries = Array.from({ length: 2_500 }, (_, at) =>
 		service(`s${at}`, { InstancesCritical: at < 2_400 ? 2 : 0 }),

@@ -1,5 +1,6 @@
 import { useSignal } from "@preact/signals";
 import type { Problem } from "../../../../lib/api/index.ts";
+import { selectShownProblems } from "../../../../lib/api/verdict/shown-problems.ts";
 import { problems, services, verdict } from "../../api/situation.ts";
 import { Section } from "../../components/page.tsx";
 import { Reason, StateText } from "../../components/state.tsx";
@@ -27,7 +28,7 @@ interface Row {
 export function Attention() {
 	const open = useSignal<ReadonlySet<string>>(new Set());
 	const all = problems.value;
-	const mainProblems = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
+	const mainProblems = selectShownProblems(all);
 	if (mainProblems.length === 0) return null;
 
 	// The agent limits how many problems it lists, but counts all of them. If a count exceeds the listed number, some are
