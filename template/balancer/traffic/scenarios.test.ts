@@ -199,6 +199,12 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 		healthy: api,
 		broken: [app(notFound, { "/v1": hang }), "warning"],
 	},
+	"an API whose callers have short timeouts": {
+		visitors: [[5, 1_000, "/v1/orders", "/v1/users", "/v1/prices"]],
+		patienceMs: 3_000,
+		healthy: app(ok),
+		broken: [app(ok, { "/v1": hang }), "warning"],
+	},
 	"impatient visitors": {
 		visitors: [[5, 1_000, "/search"]],
 		patienceMs: 1_500,
