@@ -48,7 +48,10 @@ export interface RouteReport {
 	readonly Warnings?: readonly string[];
 	/** Readable descriptions of the options, such as "limit 100/10s". They contain no secrets. */
 	readonly Options: readonly string[];
-	/** Present only for HTTPS routes. `Source` and `NotAfter` are empty while the certificate is missing. */
+	/**
+	 * Present only for HTTPS routes, except those that leave TLS to a trusted proxy. `Source` and `NotAfter` are empty
+	 * while the certificate is missing.
+	 */
 	readonly Certificate?: { readonly Source: "file" | "local" | "acme" | ""; readonly NotAfter: string };
 	readonly Traffic: RouteTraffic;
 	readonly Instances: readonly RouteInstanceReport[];

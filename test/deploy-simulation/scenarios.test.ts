@@ -1,4 +1,4 @@
-import { describe, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { toRouteStatus } from "../../cli/commands/deploy/plan/route-status.ts";
 import { nameOf } from "../support/golden-lines.ts";
 import { describeStatus, judge } from "../verdicts/status.ts";
@@ -265,6 +265,9 @@ test.for([
 ] as const)("%s", async ([name, setup]) => {
 	const verdict = judge({}, await reportUncertifiedRoute(setup));
 	const [reported] = toRouteStatus(verdict).routes;
+	// No setup hides the missing certificate completely.
+	const { Problems = [], Warnings = [] } = verdict.Routes?.[0] ?? {};
+	expect([...Problems, ...Warnings]).toEqual([expect.stringContaining("certificate")]);
 
 	const world = await runningWorld({ restarts: true });
 	world.title = `${name} (${describeStatus(verdict)})`;
