@@ -67,7 +67,7 @@ export const routeCauses = [
 	"reserved",
 	/** The route has no instances left, or all of them are draining. */
 	"no-instance",
-	/** `disco deploy` is replacing the route's last instance, and its requests are held. */
+	/** `disco deploy` is starting or removing the route, or holds its requests while it replaces the last instance. */
 	"updating",
 	/** An instance's health check is failing. */
 	"check-failing",

@@ -28,6 +28,8 @@ export interface DeploymentProgress {
 	readonly Converting?: readonly string[];
 	/** The addresses that the new version no longer has. Their loss is no failure while the command holds its lock. */
 	readonly Removing?: readonly string[];
+	/** The services in the catalog whose routes are new. They need not work yet while the command holds its lock. */
+	readonly Starting?: readonly string[];
 	/** Absent in records written by 0.5.0. */
 	readonly Gates?: Gates;
 }
@@ -95,7 +97,7 @@ export function parseDeploymentKey(key: string, kind: KeyKind): string | undefin
 
 /** Parses the value of a `lock` key. Returns undefined if it is not in the format that `disco deploy` writes. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
-	const { Author, Since, Pending, Gates, RollbackIndex, Converting, Removing } = parseObject(text);
+	const { Author, Since, Pending, Gates, RollbackIndex, Converting, Removing, Starting } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const validPending = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
@@ -105,6 +107,7 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 		...(typeof RollbackIndex === "number" && { RollbackIndex }),
 		...(Converting !== undefined && { Converting: toStrings(Converting) }),
 		...(Removing !== undefined && { Removing: toStrings(Removing) }),
+		...(Starting !== undefined && { Starting: toStrings(Starting) }),
 		Pending: Object.fromEntries(validPending),
 		...(Gates !== undefined && { Gates: parseGates(Gates) }),
 	};

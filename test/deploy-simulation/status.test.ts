@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { deployError } from "../../cli/commands/deploy/errors.ts";
 import type { StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
 import { pinOutcomes } from "./outcomes.ts";
-import { good, runningWorld } from "./running-world.ts";
-import type { World } from "./world.ts";
+import { good, plainShape, runningWorld } from "./running-world.ts";
+import { World } from "./world.ts";
 
 const uncertified = { Cause: "certificate", downReason: "it has no certificate" } as const;
 const vacant = { Total: 0, Instances: [], Cause: "no-instance", downReason: "it has no instance" } as const;
@@ -105,6 +105,29 @@ test("a rollback that is killed while it waits for a certificate keeps its targe
 	expect(await world.deploy(good(2), { isRollback: true, interruption })).toBeUndefined();
 	await world.deploy(good(2), { isRollback: true });
 	expect(world.versions()).toEqual([1]);
+});
+
+test.each([
+	{ name: "a new site that starts slowly", behaviour: "slow", wasListed: false },
+	{ name: "a new site that never listens", behaviour: "never-listens", wasListed: false },
+	{ name: "a site that has lost its containers", behaviour: "slow", wasListed: true },
+] as const)("$name is excused only in its first start", async ({ behaviour, wasListed }) => {
+	const world = new World(plainShape);
+	const excusedAtEachReading: unknown[] = [];
+	world.cluster.listRoutes = (own) => {
+		excusedAtEachReading.push(...(world.cluster.progress?.Starting ?? []));
+		return wasListed || own.Total > 0 ? [own] : [];
+	};
+
+	let excusedAtStart: readonly string[] | undefined;
+	world.clock.after(3_000, () => {
+		excusedAtStart = world.cluster.progress?.Starting;
+	});
+	await world.deploy({ number: 1, behaviour });
+
+	expect(excusedAtStart).toEqual(wasListed ? undefined : ["shop-web"]);
+	// The command's last line relies on the status, so the excuse must have ended by then.
+	expect([excusedAtEachReading, world.cluster.progress?.Starting]).toEqual([[], undefined]);
 });
 
 pinOutcomes("status.txt");

@@ -23,9 +23,11 @@ const notListening: RouteReport = {
 	Instances: [{ ID: "n1:shop-web-1:80", Node: "n1", Address: "", State: "ready", Reachable: false, Problem, Traffic }],
 };
 
-/** Returns the record of a deployment that replaces these containers. */
-const replacing = (...ids: string[]) =>
-	new Map([["shop", { Author: "ci", Since: "2026-01-01T00:00:00Z", Pending: { "web@n1": ids } }]]);
+/** Returns the record of a deployment that replaces these containers. Without any, the service is new. */
+function replacing(...ids: string[]) {
+	const Starting = ids.length === 0 ? ["shop-web"] : [];
+	return new Map([["shop", { Author: "ci", Since: "2026-01-01T00:00:00Z", Pending: { "web@n1": ids }, Starting }]]);
+}
 
 const scenarios: Readonly<Record<string, () => Verdict>> = {
 	"one replica of three is dead": () => judge(withDead("shop", 1, 3)),

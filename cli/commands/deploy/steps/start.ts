@@ -1,6 +1,7 @@
 import type { BadVersion } from "../errors.ts";
-import { isRunning } from "../plan/container.ts";
+import { instancesOf, isRunning } from "../plan/container.ts";
 import { setMaintenance } from "./drain.ts";
+import { announceNewRoutes } from "./new-routes.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import type { Target } from "./target.ts";
@@ -32,7 +33,11 @@ export class Start extends Rollout {
 		const total = before.obsolete.length + target.service.replicas;
 		await this.awaitStep(this.composeUp("--no-recreate", `--scale=${target.service.name}=${total}`));
 
-		this.track((await this.partition()).current, startMs);
+		const { current } = await this.partition();
+		this.track(current, startMs);
+
+		// The monitor does this too, but other services may take minutes before its first check.
+		await announceNewRoutes(target, instancesOf(current, await target.host.agent.instances()), run);
 	}
 
 	/**

@@ -67,6 +67,17 @@ describe("a deployment", () => {
 		for (const other of [{ Address: "blog.test" }, { Project: "blog" }, { Ready: 1 }] as const)
 			expect(judge(running, balancer("n1", [{ ...down, ...other }]))).toBe("route-down");
 	});
+
+	it("excuses only the startup of the service that it adds, and only while it runs", () => {
+		const adding = new Map([["shop", { Author: "ci", Since: "", Pending: {}, Starting: ["shop"] }]]);
+		const starting = { runningDeployments: adding, ...shopWith({ InstancesCritical: 2 }) };
+
+		expect(judge(starting, balancer("n1", [{ ...down, Cause: "check-failing" }]))).toBe("route-updating");
+		expect(judge({ runningDeployments: adding }, balancer("n1", [working]))).toBe("");
+		expect(judge({ deployments: adding }, balancer("n1", [down]))).toBe("route-down");
+		for (const other of [{ Service: "blog" }, { Project: "blog" }, { Cause: "invalid" }] as const)
+			expect(judge({ runningDeployments: adding }, balancer("n1", [{ ...down, ...other }]))).toBe("route-down");
+	});
 });
 
 describe("a machine that joins", () => {
