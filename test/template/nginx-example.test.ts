@@ -1,5 +1,8 @@
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory } from "../support/busybox.ts";
@@ -112,6 +115,25 @@ test("rules can read the service, and a subrequest does not change it", async ()
 
 	expect(await statusOf(site, "http://admin.localhost/")).toBe("403");
 	expect(await statusOf(site, "http://web.localhost/api/", "-w", "%header{x-instance}")).toBe("api");
+});
+
+test("a GET that one instance refuses with 503 goes to another one, and a write does not", async () => {
+	const site = prepare();
+	const sick = createServer((_request, response) => response.writeHead(503).end());
+	await once(sick.listen(0, site.host), "listening");
+	onTestFinished(() => void sick.close());
+
+	await site.addInstance("a");
+	await site.addInstance("sick", { Port: (sick.address() as AddressInfo).port });
+	site.edit("nginx.ctmpl", (text) => text.replace("worker_processes auto", "worker_processes 1"));
+	await serve(site);
+
+	const askTwice = async (method: string) => {
+		const ask = () => statusOf(site, "http://api.localhost/", "-X", method);
+		return [await ask(), await ask()].sort();
+	};
+	expect(await askTwice("GET")).toEqual(["200", "200"]);
+	for (const method of ["POST", "PUT"]) expect(await askTwice(method), method).toEqual(["200", "503"]);
 });
 
 test("root's workers can store a body, although they cannot enter the directory", async () => {
