@@ -112,5 +112,6 @@ grep -aq dial-stdio processes
 test $(grep -c . secrets) = 3
 if grep -alFf secrets processes job1.log job2.log; then exit 1; fi
 if grep -rl 'PRIVATE KEY' tmp job1 job2; then exit 1; fi
+soon disco status
 `),
 );

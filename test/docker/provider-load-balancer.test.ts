@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expect, it } from "vitest";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { readBlocks } from "../documents/pages.ts";
@@ -122,4 +122,16 @@ it("a provider's load balancer checks the machines by address, and loses no requ
 	const { failures, details, instances } = await crowd.stop();
 	expect(failures, details).toEqual({});
 	expect(instances).toHaveLength(2);
+
+	// Neither a deployment nor the status misses the certificate that the provider holds.
+	const web = {
+		image: nodeImage,
+		command: ["node", "/app.mjs"],
+		volumes: [applicationMount],
+		environment: { PORT: "5000", SERVICE_5000_NAME: "shop", SERVICE_5000_ROUTE: "shop.example.com" },
+	};
+	const composeFile = join(dir.path, "compose.yaml");
+	writeFileSync(composeFile, JSON.stringify({ name: "shop", services: { web } }));
+	await succeed(...cluster.at(0).command(process.execPath, resolve("dist/disco.js"), "deploy", "-f", composeFile));
+	await eventually("a healthy status", () => cluster.at(0).disco("status"), waitMs);
 }, 900_000);

@@ -11,7 +11,8 @@ const readOnly = (...paths: readonly string[]) => paths.map((path) => `${path}:$
 export function application(...words: readonly string[]): StandIn {
 	return {
 		image: "node:24-trixie-slim",
-		volumes: readOnly(process.cwd()),
+		// node_modules may be a link that leaves the checkout.
+		volumes: readOnly(process.cwd(), realpathSync("node_modules")),
 		entrypoint: ["node", resolve("test/docker/recipe-application.mjs"), ...words],
 		stop_signal: "SIGKILL",
 	};

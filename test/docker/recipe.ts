@@ -1,5 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { onTestFinished } from "vitest";
 import { readBlocks } from "../documents/pages.ts";
 import { newDir } from "../routes/support.ts";
@@ -95,6 +95,19 @@ export class Recipe {
 			return printed;
 		};
 		return eventually(`${script.trim()} prints "${text}"`, attempt, 90_000);
+	}
+
+	/** Waits until `disco status` is healthy. */
+	async becomesHealthy(): Promise<void> {
+		await this.shows("docker exec disco disco status >&2");
+	}
+
+	/** Replaces these services with `disco deploy`, which must succeed and leave the status healthy. */
+	async deploy(...services: readonly string[]): Promise<void> {
+		await this.run(
+			`"${process.execPath}" "${resolve("dist/disco.js")}" deploy -force-recreate ${services.join(" ")} >&2`,
+		);
+		await this.becomesHealthy();
 	}
 
 	/** Waits until curl with these arguments gets the status. */

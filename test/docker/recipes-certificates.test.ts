@@ -47,6 +47,7 @@ it("a home server has one wildcard certificate, and admits only its LAN", async 
 	await recipe.answers(`--interface ${addresses.stranger} https://wiki.home.example.com`, 403);
 	await recipe.answers("https://wiki.home.example.com", 200);
 	expect(machine.pebble.counts().certificates - before).toBe(1);
+	await recipe.deploy("photos");
 });
 
 it("Cloudflare is the DNS, then the proxy, and then the tunnel", async () => {
@@ -73,6 +74,7 @@ it("Cloudflare is the DNS, then the proxy, and then the tunnel", async () => {
 	await recipe.follow("As tunnel");
 	const tunnelled = await recipe.shows(`docker compose exec -T tunnel wget -qO- ${throughTunnel}`, "shop:1");
 	expect(JSON.parse(tunnelled).headers).toMatchObject({ "x-real-ip": visitor, "x-forwarded-proto": "https" });
+	await recipe.deploy("web");
 });
 
 it("certificates from the staging CA are replaced after the switch to production", async () => {
@@ -91,4 +93,5 @@ it("certificates from the staging CA are replaced after the switch to production
 	await recipe.shows(recipe.block("bash", "Change to production", 1), "shop:1");
 	expect(await recipe.follow("Check it")).not.toBe(issuer);
 	expect([staging.counts().certificates, machine.pebble.counts().certificates - before]).toEqual([1, 1]);
+	await recipe.deploy("web");
 });

@@ -61,6 +61,7 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 	await recipe.shows(recipe.block("bash", "Check it"), "wiki.example.com");
 	await expectSites(recipe);
 	expect(machine.pebble.counts()).toEqual(ordered);
+	await previous.deploy("shop");
 
 	await recipe.follow("Go back");
 	await expectSites(previous);
@@ -102,6 +103,7 @@ it("disco takes over from nginx-proxy, and never serves a site without its passw
 	await recipe.run("rm nginx/vhost.d/shop.example.com");
 	expect(await recipe.shows(recipe.block("bash", "Check it"), "wiki.example.com")).not.toContain("Warning");
 	await expectSites(recipe);
+	await previous.deploy("shop");
 
 	await recipe.follow("Go back");
 	expect((await previous.echo("http://shop.example.com")).name).toBe("nginx-proxy");

@@ -4,10 +4,11 @@ import { createServer as createHttpsServer } from "node:https";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { chromium, type Page } from "playwright-core";
-import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
+import type { MergedRoute } from "../../lib/api/index.ts";
 import { writeCertificate } from "../routes/support.ts";
 import { giteaUser, startGitea } from "../support/gitea.ts";
-import { eventually, succeed } from "../support/programs.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { Recipe } from "./recipe.ts";
@@ -35,6 +36,17 @@ beforeAll(async () => {
 afterAll(async () => {
 	for (const stop of stops) await stop();
 });
+
+// The routes of the previous test would count as down for ten minutes.
+beforeEach(() =>
+	eventually("no route is left", async () => {
+		const { stdout } = await outcome(...edge.command("docker", "exec", "disco", "disco", "routes", "-format=json"));
+		const routes = JSON.parse(stdout) as readonly MergedRoute[];
+		for (const { Address, Project } of routes)
+			await edge.disco("routes", "remove", ...(Project ? ["-project", Project] : []), Address);
+		return routes.length === 0;
+	}),
+);
 
 async function openBrowser(): Promise<Page> {
 	// Chromium cancels its connections when the machine gets a new address, which keeps happening for a few seconds after
@@ -84,6 +96,7 @@ it("hosts outside Docker get a domain, for the LAN only", async () => {
 	await recipe.shows(check, "asked for nas.lan");
 	await recipe.follow("Remove the route");
 	await recipe.answers("http://nas.example.com", 404);
+	await recipe.becomesHealthy();
 });
 
 it("a database admits its own project, and another one only when it is named", async () => {
@@ -106,6 +119,7 @@ it("a database admits its own project, and another one only when it is named", a
 	recipe.addVariables("db", "Admit another project");
 	await recipe.run("docker compose up -d db");
 	expect(await billing.shows(ofWorker)).toBe("42\n");
+	await recipe.deploy("web");
 });
 
 it("visitors move from blue to green and back without a failed request", async () => {
@@ -138,6 +152,12 @@ it("visitors move from blue to green and back without a failed request", async (
 	const versions = responses.map((line) => /^{"name":"(.*?)"/.exec(line)?.[1] ?? line);
 	expect(new Set(versions)).toEqual(new Set(["shop:1", "shop:2"]));
 	expect(versions.at(-1)).toBe("shop:2");
+
+	await recipe.shows(recipe.block("bash", "Finish", 1));
+	await page.close();
+	await recipe.deploy("green");
+	// The reservation would keep the host from the other recipes.
+	await edge.disco("routes", "release", "shop.example.com");
 });
 
 it("WebSockets and gRPC streams carry messages in both directions", async () => {
@@ -166,6 +186,9 @@ it("WebSockets and gRPC streams carry messages in both directions", async () => 
 	}
 	stream.end();
 	expect(await once(stream, "status")).toMatchObject([{ code: 0 }]);
+
+	await page.close();
+	await recipe.deploy();
 });
 
 it("a user logs in with oauth2-proxy, and only the open path needs no login", async () => {
@@ -195,6 +218,7 @@ it("a user logs in with oauth2-proxy, and only the open path needs no login", as
 	await page.getByRole("button", { name: "Authorize Application" }).click();
 	await page.waitForURL(wanted);
 	expect(await page.content()).toContain(`"x-auth-request-email":"${giteaUser.email}"`);
+	await recipe.deploy("wiki");
 });
 
 it.each([
@@ -223,4 +247,5 @@ it.each([
 	const ownPage = heading === "authentik" ? "wiki.example.com/outpost.goauthentik.io/callback" : "login.example.com";
 	expect((await recipe.echo(renamed(`https://${ownPage}`))).name).toBe(path);
 	expect(await recipe.run("docker compose ps --format '{{.Ports}}'")).not.toContain("->");
+	await recipe.deploy("wiki");
 });

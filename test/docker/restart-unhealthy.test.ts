@@ -99,6 +99,10 @@ grep 'whole numbers' last.log
 sed -i "1s/^[0-9]*/$(date -d '25 hours ago' +%s)/" ~/.local/state/restart-unhealthy/restarts
 restarts shop-web-1
 grep '(3 of 3)' last.log
+
+soon check_is $web passing
+disco deploy -force-recreate
+soon disco status
 `);
 });
 
