@@ -342,7 +342,7 @@ fill_npm_cache() (
 	cd "$(dirname "$0")/.." && node scripts/docker-npm-cache.mjs "$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")"
 )
 
-# from_conda NAME=VERSION [LINK [PROGRAM]]: installs a conda-forge package into its own directory, and links its program.
+# from_conda NAME=VERSION [LINK [PROGRAM]]: installs a conda-forge package into its own directory, and links a program.
 # PROGRAM is its path in the package (default: the last part of LINK, in bin).
 from_conda() {
 	local package=$1 link=${2:-$bin/${1%=*}} folder=$tools/conda/${1/=/-}

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync } from "node:fs";
-import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from "node:http";
 import { get } from "node:https";
 import type { AddressInfo } from "node:net";
 import { buffer, text } from "node:stream/consumers";
@@ -59,13 +59,13 @@ async function send({ host }: Site, path: string, { method = "GET", headers, bod
 
 /** Registers an instance of `api`, with a check if it gets a status. */
 function register({ host }: Site, ID: string, Port: number, Status?: "warning" | "critical") {
-	const Check = Status && { CheckID: ID, Name: ID, ServiceID: ID, Status };
-	return agent.client.catalog.register({ Node: host, Address: host, Service: { ID, Service: "api", Port }, Check });
+	const Checks = Status === undefined ? [] : [{ CheckID: ID, Name: ID, ServiceID: ID, Status }];
+	return agent.client.catalog.register({ Node: host, Address: host, Service: { ID, Service: "api", Port }, Checks });
 }
 
 /** Starts an instance that describes each request. `/report` returns 503, and `/export` drops the connection. */
 async function addMirror(site: Site, id: string, received: string[] = []): Promise<number> {
-	const server = createServer(async (incoming, response) => {
+	async function respond(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
 		const { method, url, headers } = incoming;
 		received.push(`${method} ${url}`);
 		const body = checksum(await buffer(incoming));
@@ -73,7 +73,9 @@ async function addMirror(site: Site, id: string, received: string[] = []): Promi
 
 		const own = { "x-instance": id, "set-cookie": cookie, location: "http://api/next" };
 		response.writeHead(url === "/report" ? 503 : 200, own).end(JSON.stringify({ method, url, headers, body }));
-	});
+	}
+
+	const server = createServer((incoming, response) => void respond(incoming, response));
 	await once(server.listen(0, site.host), "listening");
 	onTestFinished(() => void server.close().closeAllConnections());
 
