@@ -160,6 +160,7 @@ describe("publish:images", { timeout: 900_000 }, () => {
 			server,
 		);
 		await other.answers("shop.test", "hello");
+		await eventually("a healthy status", () => other.disco("status"));
 
 		expect(JSON.parse(await other.docker("inspect", "-f", "{{json .Config.Labels}}", image))).toMatchObject({
 			"org.opencontainers.image.title": "disco-edge",

@@ -74,6 +74,7 @@ test("records follow routes and balancers, and foreign ones stay until they are 
 	await routes("adopt", "old.example.org");
 	await until(() => machines("old")).toBe("1,2");
 	expect(await knot.resolver.resolve4("old.example.org", { ttl: true })).toMatchObject([{ ttl: 60 }, { ttl: 60 }]);
+	await until(async () => (await agent.client.status.verdict()).Problems).toEqual([]);
 
 	await first.stop();
 	await until(() => machines("shop")).toBe("2");

@@ -24,6 +24,7 @@ describe("-access-log=haproxy", () => {
 		writeFileSync(log, balancer.output());
 		writeFileSync(filter, readBlocks("docs/recipes/ban-clients.md", "ini")[0] ?? "");
 		expect((await outcome("fail2ban-regex", ["-o", "ip", log, filter])).stdout).toBe(`${from}\n`);
+		await expect.poll(async () => (await agent.client.status.verdict()).Problems).toEqual([]);
 	});
 });
 
