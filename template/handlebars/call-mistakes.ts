@@ -104,7 +104,7 @@ class Finder {
 			for (const { partial: included = caller, context } of this.#includes) {
 				if (included !== caller) continue;
 				if (context?.kind === "inherited") callers.add(context.partial);
-				else if (mayHaveField(context, name)) return true;
+				else if (mayMeanField(context, name)) return true;
 			}
 		}
 		return false;
@@ -160,7 +160,7 @@ class Finder {
 		const mistake = mistakeAt(argument, scope, describeMissingCall(name, needsArguments ? `${name} ...` : name));
 		const { context } = scope;
 		if (context?.kind !== "inherited") {
-			if (!mayHaveField(context, name)) this.errors.push(mistake);
+			if (!mayMeanField(context, name)) this.errors.push(mistake);
 		} else if (listings.has(name)) {
 			this.#suspects.push({ name, partial: context.partial, mistake });
 		}
@@ -219,6 +219,13 @@ function mayHaveField(type: GoType | undefined, name: string): boolean {
 	if (type === undefined || type.kind === "interface" || type.kind === "map") return true;
 	if (type.kind === "pointer") return mayHaveField(type.elem, name);
 	return type.kind === "struct" && type.fields.has(name);
+}
+
+/** Also accepts a field in another letter case, as in `node` for `Node`. The rendering warns about that mistake. */
+function mayMeanField(type: GoType | undefined, name: string): boolean {
+	if (type?.kind === "pointer") return mayMeanField(type.elem, name);
+	if (type?.kind !== "struct") return mayHaveField(type, name);
+	return [...type.fields.keys()].some((field) => field.toLowerCase() === name.toLowerCase());
 }
 
 function fieldOf(shape: Shape, name: string): Shape {

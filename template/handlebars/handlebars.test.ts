@@ -212,6 +212,12 @@ describe("a function's name as an argument", () => {
 		expect((await render("{{#if env}}{{else}}-{{/if}}", { forEach: 'key "apps" | parseJSON' })).text).toBe("-");
 	});
 
+	it("only causes a warning if the context has that field in another letter case", async () => {
+		const warnings: string[] = [];
+		const { text } = await render('{{#each (tree "p")}}{{#if key}}k{{else}}-{{/if}}{{/each}}', {}, warnings);
+		expect([text, warnings]).toEqual(["--", [expect.stringContaining("did you mean Key?")]]);
+	});
+
 	it("causes a warning in a partial, because another template may pass it as a parameter", async () => {
 		writeFileSync(join(dir, "outer.hbs"), "{{> inner}}");
 		writeFileSync(join(dir, "inner.hbs"), "a\n{{#each services}}x{{/each}}");
