@@ -25,7 +25,7 @@ export interface AttemptSettings {
 	 * runs at the next start of the tool.
 	 */
 	readonly retries: boolean;
-	/** Whether a failed command is retried beyond the usual ten minutes. The limit for unknown outcomes still applies. */
+	/** Whether neither the ten minutes nor the limit for unknown outcomes apply, because the command can do no harm. */
 	readonly isEndless?: boolean;
 	readonly record?: AttemptRecord | undefined;
 }
@@ -81,7 +81,7 @@ export class CommandAttempts {
 		const { clock, retries, isEndless, record } = this.#settings;
 
 		// `begin` has already stored this attempt as used. Undo that after a plain failure, which may be retried freely.
-		const countsTowardLimit = outcome === "unknown" || this.#attemptsUsed > 0;
+		const countsTowardLimit = !isEndless && (outcome === "unknown" || this.#attemptsUsed > 0);
 		if (countsTowardLimit) this.#attemptsUsed++;
 		else await record?.write(0);
 

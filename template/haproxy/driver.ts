@@ -186,10 +186,13 @@ export class Driver {
 		};
 	}
 
-	/** Whether HAProxy may be serving, but gets new servers only through a reload. */
+	/**
+	 * Whether HAProxy may be serving, but gets new servers only through the template's command. `-exec` does not count,
+	 * because `verify` runs before it and so cannot judge the new servers.
+	 */
 	get #lacksRuntimeApi(): boolean {
 		const kind = this.#findSocketTrouble()?.kind;
-		return this.#observesReloads && (kind === "unseen" || kind === "differs");
+		return this.destination?.reloadedBy === "command" && (kind === "unseen" || kind === "differs");
 	}
 
 	/** Returns whether new servers are a change like any other. A socket that has worked gets its grace period first. */
@@ -305,8 +308,11 @@ export class Driver {
 		this.#deps.log.warn(`${this.#config.file}: restored the old servers`);
 	}
 
-	/** Gives a restored file the current servers before HAProxy loads it, unless they may be the cause of the failure. */
-	async afterRollback(): Promise<void> {
+	/**
+	 * Gives a restored file the current servers before HAProxy loads it, unless they may be the cause of the failure.
+	 * Returns true if only the servers were rolled back, so that they stay until `dropOldServers` or their next change.
+	 */
+	async afterRollback(): Promise<boolean> {
 		const rejected = this.#disk.file;
 		this.#setDisk(this.#readFile());
 
@@ -314,6 +320,16 @@ export class Driver {
 		const keepsServers = this.#rollsBackServers && (structure === rejected.structure || this.#state.hasApplied(text));
 		if (keepsServers) this.#expectReload(text);
 		else await this.#rewrite();
+		return keepsServers && structure === rejected.structure && text !== rejected.text;
+	}
+
+	/** Writes the current servers again, because the old ones have not helped. A repair without a rollback loads them. */
+	async dropOldServers(): Promise<void> {
+		this.#deps.log.warn(`${this.#config.file}: keeping the current servers, because the old ones do not work either`);
+		this.#rejectedText = undefined;
+		this.#hasRepaired = false;
+		await this.#rewrite();
+		this.#working = undefined;
 	}
 
 	/** Called after a reload that the balancer has observed. */
@@ -330,7 +346,9 @@ export class Driver {
 		this.#clearMark();
 
 		// The file may be from an earlier boot, so only an HAProxy that we have seen is started before the first rendering.
-		const mayRepair = commands === "succeeded" || (commands === "unstarted" && this.#state.trouble?.kind !== "unseen");
+		const kind = this.#state.trouble?.kind;
+		const mayRepairEarly = commands === "unstarted" && kind !== "unseen";
+		const mayRepair = commands === "succeeded" || mayRepairEarly || (commands === "exhausted" && kind === "down");
 		if (mayRepair) this.#reportTrouble();
 
 		if (this.#isRewriteDue || (mayRepair && this.#needsRepair())) await this.#rewrite();

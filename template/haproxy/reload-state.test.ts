@@ -40,13 +40,14 @@ it("keeps the pauses while HAProxy replies only briefly", async () => {
 	expect(await suffer("down", 10)).toEqual([]);
 });
 
-it("ignores single failures, and leaves a due reload to the template", async () => {
+it("ignores single failures, and leaves a due reload to the template unless HAProxy is down", async () => {
 	const { state, suffer } = start();
 	expect(await suffer("down", 1)).toEqual([]);
 	state.observe(undefined);
 	expect(await suffer("down", 1)).toEqual([]);
 	state.isDue = true;
-	expect(await suffer("down", 100)).toEqual([]);
+	expect(await suffer("differs", 100)).toEqual([]);
+	expect(await suffer("down", 1)).toEqual([0]);
 });
 
 it("reloads once for each text if the socket has never worked", async () => {

@@ -42,10 +42,10 @@ export class ReloadState {
 		this.#clock = clock;
 	}
 
-	/** The trouble that has outlasted the grace period, and that no due reload can end. */
+	/** The trouble that has outlasted the grace period. While a reload is due, only a dead HAProxy counts. */
 	get trouble(): Trouble | undefined {
 		const lasts = this.#clock.monotonicMs() - (this.#trouble?.sinceMs ?? 0) >= graceMs;
-		return lasts && !this.isDue ? this.#trouble : undefined;
+		return lasts && (!this.isDue || this.#trouble?.kind === "down") ? this.#trouble : undefined;
 	}
 
 	/** Records the result of an attempt to update HAProxy. Returns true if it ends the trouble of a repair. */

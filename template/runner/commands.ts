@@ -152,8 +152,8 @@ export class TemplateCommands {
 	/** Verifies the files after their command has run, and then keeps them or rolls them back. */
 	async #verifyOrRollBack(batch: Batch, commandError: DiscoError | undefined): Promise<void> {
 		for (const state of batch) {
-			const { verify, rollBack } = state.spec;
-			const error = commandError ?? (verify && (await this.#runAndReportError(verify, [state])));
+			const { rollBack } = state.spec;
+			const error = commandError ?? (await this.#verify(state));
 
 			// A command that was killed while disco-template is stopping may have caused that stop itself, for example by
 			// restarting its service. The new file is then not to blame, so it is kept.
@@ -161,14 +161,30 @@ export class TemplateCommands {
 			const hasCommandFailed = commandError !== undefined;
 			// The command of a repair is retried instead, because it has accepted the same file with other servers before.
 			const isFileBlameless = isInterrupted || (hasCommandFailed && state.commandRetry.isRepair);
-			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isFileBlameless;
+			const mayRollBack = rollBack !== undefined && state.canRollBack && !isFileBlameless;
 
+			let isRolledBack = false;
 			if (error === undefined) await this.#handleSuccess(state);
-			else if (isRolledBack) await this.#rollBack(state, rollBack, error, hasCommandFailed);
+			else if (mayRollBack) isRolledBack = await this.#rollBack(state, rollBack, error, hasCommandFailed);
 			else await this.#keepDespiteFailure(state, error, hasCommandFailed);
 
 			this.#options.onDone(state, !isRolledBack);
 		}
+	}
+
+	/**
+	 * Runs `verify`, and returns its error. A repair with nothing to roll back only logs a new error, because no change
+	 * is to blame, and no later run would take it out of the status.
+	 */
+	async #verify(state: TemplateState): Promise<DiscoError | undefined> {
+		const { spec, commandRetry, canRollBack } = state;
+		if (spec.verify === undefined) return undefined;
+
+		const onlyLogs = commandRetry.isRepair && !canRollBack && !commandRetry.hasVerifyFailed && !this.#options.once;
+		if (!onlyLogs) return this.#runAndReportError(spec.verify, [state]);
+
+		await spec.verify().catch((thrown: unknown) => this.#options.onNotice(asDiscoError(thrown)));
+		return undefined;
 	}
 
 	async #handleSuccess(state: TemplateState): Promise<void> {
@@ -192,13 +208,16 @@ export class TemplateCommands {
 		if (mayRetry && pauseMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
 	}
 
-	/** Restores the previous file, runs the command with it, and decides whether to try the new file again later. */
+	/**
+	 * Restores the previous file, runs the command with it, and decides whether to try the new file again later. Returns
+	 * false if the rollback was undone.
+	 */
 	async #rollBack(
 		state: TemplateState,
 		rollBack: NonNullable<TemplateState["spec"]["rollBack"]>,
 		error: DiscoError,
 		hasCommandFailed: boolean,
-	): Promise<void> {
+	): Promise<boolean> {
 		const { attempts } = state;
 		const isUnknown = hasCommandFailed && (classifyCommandError(error) === "unknown" || this.#options.isStopping());
 		const pauseMs = await attempts.end(isUnknown ? "unknown" : "failed");
@@ -207,12 +226,22 @@ export class TemplateCommands {
 		// attempt.
 		if (isUnknown) await attempts.begin();
 		const { isRepair } = state.commandRetry;
-		const rollbackError = await this.#runAndReportError(() => rollBack({ runsCommand: true, isRepair }), [state]);
+		let isUndone = false;
+		const onUndone = () => {
+			isUndone = true;
+		};
+		const restore = () => rollBack({ runsCommand: true, isRepair, onUndone });
+		const rollbackError = await this.#runAndReportError(restore, [state]);
 		state.commandRetry.reset();
+
+		if (isUndone) {
+			state.commandFailed();
+			return false;
+		}
 		state.rolledBack(error);
 
 		if (this.#options.once) state.giveUp(error);
-		if (this.#options.once || !hasCommandFailed) return;
+		if (this.#options.once || !hasCommandFailed) return true;
 
 		// If the command succeeds with the old file, the new file is probably to blame, so it gets only a few attempts. If
 		// the command fails with both files, the cause is elsewhere, so the new file is retried as usual.
@@ -222,6 +251,7 @@ export class TemplateCommands {
 
 		state.retryText(error, retryInMs);
 		if (retryInMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
+		return true;
 	}
 
 	/** Runs an action. If it fails, reports the error for these templates and returns it. */

@@ -67,10 +67,10 @@ export class ExecRuns {
 	}
 
 	/** Makes the command due for a repair. */
-	beginRepair({ isDown }: Repair): void {
+	beginRepair(repair: Repair): void {
 		const { clock, retriesCommands: retries } = this.#settings;
-		this.#attempts = new CommandAttempts({ clock, retries, isEndless: isDown });
-		this.retry.beginRepair();
+		this.#attempts = new CommandAttempts({ clock, retries, isEndless: repair.isDown });
+		this.retry.beginRepair(repair);
 	}
 
 	/** Replaces `run` while not all templates are rendered. Changes must wait for that, but a repair must not. */

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
 import { classifyCommandError } from "../../lib/process/attempts.ts";
-import type { CommandProgress } from "./types.ts";
+import type { CommandProgress, Repair } from "./types.ts";
 
 /** Remembers that a command has failed or is needed for a repair, and signals when to run it again. */
 export class Retry {
@@ -10,7 +10,7 @@ export class Retry {
 	#timer: Timer | undefined;
 	#error: DiscoError | undefined;
 	#isDue = false;
-	#isRepair = false;
+	#repair: Repair | undefined;
 	#isVerifyError = false;
 
 	constructor(clock: Clock, onDue: () => void) {
@@ -29,7 +29,16 @@ export class Retry {
 
 	/** Whether the command is due, or has last run, for a repair rather than for a change. */
 	get isRepair(): boolean {
-		return this.#isRepair;
+		return this.#repair !== undefined;
+	}
+
+	/** Whether that repair starts a program that is down. */
+	get isRestart(): boolean {
+		return this.#repair?.isDown === true;
+	}
+
+	get hasVerifyFailed(): boolean {
+		return this.#isVerifyError;
 	}
 
 	/** Whether the command itself has failed, as opposed to its `verify`. */
@@ -38,17 +47,17 @@ export class Retry {
 	}
 
 	/** Makes the command due for a repair. */
-	beginRepair(): void {
+	beginRepair(repair: Repair): void {
 		this.#timer?.cancel();
-		this.#isRepair = true;
+		this.#repair = repair;
 		this.#isDue = true;
 		this.#onDue();
 	}
 
 	/** Forgets a repair, with its error and its retries. */
 	endRepair(): void {
-		if (this.#isRepair) this.reset();
-		this.#isRepair = false;
+		if (this.isRepair) this.reset();
+		this.#repair = undefined;
 	}
 
 	/** Stores the error of `verify`, which is never retried. */
@@ -78,13 +87,15 @@ export class Retry {
 	}
 
 	progress(hasStarted: boolean): CommandProgress {
-		if (this.#error !== undefined && !this.#isRepair) return "failed";
+		const isRetried = this.#isDue || this.#timer !== undefined;
+		if (this.hasCommandFailed && !this.isRepair) return isRetried ? "failed" : "exhausted";
 		return hasStarted ? "succeeded" : "unstarted";
 	}
 
 	/** Records that an attempt has started. The error is kept until an attempt succeeds. */
 	started(): void {
 		this.#timer?.cancel();
+		this.#timer = undefined;
 		this.#isDue = false;
 	}
 

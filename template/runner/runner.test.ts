@@ -742,9 +742,29 @@ describe("repairs", () => {
 
 		failures.set("verify", "COMMAND_FAILED");
 		expect(await find(down)).toEqual(["command", "verify"]);
-		expect(state()).toBe("failed");
+		expect(state()).toBe("rendered");
 		expect(await find({ ...down, isRepeat: true })).toEqual(["command", "verify"]);
 		expect(await find({ ...down, isDown: false, canRollBack: true })).toEqual(["command", "verify", "rollback"]);
+		expect(state()).toBe("failed");
+	});
+
+	it("only log a failure of verify if there is nothing to roll back, also with errorFatal", async () => {
+		const errors: string[] = [];
+		const { find, failures, end } = await prepare(
+			{ onError: ({ message }) => errors.push(message) },
+			{ errorFatal: true },
+		);
+		failures.set("verify", "COMMAND_FAILED");
+		await find(down);
+		expect([errors, end()]).toEqual([["verify"], undefined]);
+	});
+
+	it("do not hide that the last change still fails verify", async () => {
+		const write = async () => ({ changed: true });
+		const verify = () => Promise.reject(new Error("no response"));
+		const { find, state } = await prepare({}, { write, verify, rollBack: undefined as never });
+		expect(await find(down)).toEqual(["command"]);
+		expect(state()).toBe("failed");
 	});
 
 	it.each([
@@ -765,24 +785,39 @@ describe("repairs", () => {
 		["exec", { ...down, runsCommand: false, runsExec: true }],
 	])("by %s", (name, repair) => {
 		it.each([
-			["COMMAND_TIMEOUT", true, 2],
-			["COMMAND_FAILED", false, 1],
-			[undefined, false, 1],
-		] as const)("after %s with retries %s, run %i times for an outage", async (code, retriesCommands, runs) => {
+			["COMMAND_TIMEOUT", true, false, 2],
+			["COMMAND_TIMEOUT", true, true, 7],
+			["COMMAND_FAILED", false, true, 1],
+			[undefined, false, true, 1],
+		] as const)("after %s with retries %s and isDown %s, run %i times", async (code, retriesCommands, isDown, runs) => {
+			const first = { ...repair, isDown };
 			const { find, failures } = await prepare({ retriesCommands });
 			if (code) failures.set(name, code);
 
 			for (let outage = 0; outage < 2; outage++) {
-				const steps = [...(await find(repair)), ...(await find({ ...repair, isRepeat: true }, 70))];
+				const steps = [...(await find(first)), ...(await find({ ...first, isRepeat: true }, 70))];
 				expect(steps.filter((step) => step === name)).toHaveLength(runs);
 				await find("recovered");
 			}
 		});
 
-		it("end the runner with errorFatal", async () => {
-			const { find, failures, end } = await prepare({}, { errorFatal: true });
+		it("restart a program that dies after their attempts are used up", async () => {
+			const { find, failures } = await prepare();
+			failures.set(name, "COMMAND_TIMEOUT");
+			await find({ ...repair, isDown: false });
+			expect(await find({ ...repair, isRepeat: true })).toContain(name);
+		});
+
+		it.each([
+			[{}, { errorFatal: true }],
+			[{ commandFatal: true }, {}],
+		])("end the runner with %j %j, unless the program is down", async (options, more) => {
+			const { find, failures, end } = await prepare(options, more);
 			failures.set(name, "COMMAND_FAILED");
 			await find(repair);
+			expect(end()).toBeUndefined();
+
+			await find({ ...repair, isDown: false });
 			expect(end()).toMatchObject({ kind: "failed", error: { message: name } });
 		});
 

@@ -84,7 +84,10 @@ class PassRunner implements Runner {
 			once,
 			isSequential: once || compat,
 			isStopping,
-			onError: (error, states) => this.#commandFailed(error, states),
+			onError: (error, states) => {
+				const isRestart = states.every(({ commandRetry }) => commandRetry.isRestart);
+				this.#commandFailed(error, states, isRestart);
+			},
 			onNotice: settings.onError,
 			onDone: (state, isKept) => {
 				this.#starting.delete(state);
@@ -95,7 +98,7 @@ class PassRunner implements Runner {
 		this.#exec = new ExecRuns(settings, {
 			isStopping,
 			onDue: stateOptions.onDue,
-			onError: (error) => this.#commandFailed(error, this.#states),
+			onError: (error) => this.#commandFailed(error, this.#states, this.#exec.retry.isRestart),
 		});
 	}
 
@@ -187,8 +190,10 @@ class PassRunner implements Runner {
 			return;
 		}
 
-		// After a failure, only the command's attempts decide whether it runs again.
-		const hasFailed = retries.some((retry) => retry.isRepair && retry.hasCommandFailed);
+		// After a failure, only the command's attempts decide whether it runs again. A program that has died or come back
+		// since then needs new attempts, because their limits differ.
+		const failedRepairs = retries.filter((retry) => retry.isRepair && retry.hasCommandFailed);
+		const hasFailed = failedRepairs.some(({ isRestart }) => isRestart === finding.isDown);
 		if (finding.isRepeat && (hasFailed || !retriesCommands)) return;
 
 		if (finding.runsCommand) state.beginRepair(finding);
@@ -209,10 +214,12 @@ class PassRunner implements Runner {
 		return this.#states.filter((state) => isDue(state) || failedWithDueCommand(state));
 	}
 
-	#commandFailed(error: DiscoError, states: readonly TemplateState[]): void {
+	#commandFailed(error: DiscoError, states: readonly TemplateState[], isRestart: boolean): void {
 		const { commandFatal, onError } = this.#settings;
-		// The previous HAProxy still serves after it has ignored a file, and our exit could stop it.
-		const isFatal = error.code !== "HAPROXY_NOT_LOADED" && (commandFatal || states.some(({ spec }) => spec.errorFatal));
+		// The previous HAProxy still serves after it has ignored a file, and our exit could stop it. After our exit,
+		// nothing would start an HAProxy that is down.
+		const mustStay = error.code === "HAPROXY_NOT_LOADED" || isRestart;
+		const isFatal = !mustStay && (commandFatal || states.some(({ spec }) => spec.errorFatal));
 
 		if (isFatal && this.#end === undefined) this.#finish({ kind: "failed", error, reported: false });
 		else onError(error);

@@ -289,10 +289,11 @@ export class TemplateState {
 	}
 
 	/** Makes the command due for a repair. */
-	beginRepair({ canRollBack, isDown }: Repair): void {
+	beginRepair(repair: Repair): void {
+		const { canRollBack, isDown } = repair;
 		const { clock, retriesCommands: retries } = this.#options;
 		this.#lastRepair = { canRollBack, attempts: new CommandAttempts({ clock, retries, isEndless: isDown }) };
-		this.commandRetry.beginRepair();
+		this.commandRetry.beginRepair(repair);
 	}
 
 	/** Records that an execution or a write failed. */

@@ -5,8 +5,11 @@ import type { Dependency } from "../dependencies/index.ts";
 import type { Template } from "./template.ts";
 import type { Watches } from "./watches.ts";
 
-/** The outcome of a command for the last change. Repairs do not count. */
-export type CommandProgress = "unstarted" | "failed" | "succeeded";
+/**
+ * The outcome of a command for the last change. `failed` means that it is being retried, and `exhausted` that it has
+ * failed for the last time. Repairs and `verify` do not count.
+ */
+export type CommandProgress = "unstarted" | "failed" | "exhausted" | "succeeded";
 
 /** A request to run the commands although the template has not changed, because the program lacks its file. */
 export interface Repair {
@@ -16,7 +19,7 @@ export interface Repair {
 	readonly runsExec: boolean;
 	/** Whether the previous repair was for the same file and has not helped, which makes this one a retry. */
 	readonly isRepeat: boolean;
-	/** Whether the program is down, in which case a failed command is retried until it is back. */
+	/** Whether the program is down, in which case a failed command is not fatal, and is retried until it is back. */
 	readonly isDown: boolean;
 	/** Whether the file has changed since the program last had it. */
 	readonly canRollBack: boolean;
@@ -90,9 +93,14 @@ export interface RunnerTemplate {
 	readonly onChangeApplied?: () => Promise<void>;
 	/**
 	 * Undoes the last `write` after the command or `verify` has failed. With `isRepair`, it undoes the changes that the
-	 * repair has loaded instead. If undefined, the new text is kept. Throws a DiscoError.
+	 * repair has loaded instead. If undefined, the new text is kept. Throws a DiscoError. Calls `onUndone` if the old
+	 * text did not help and the new one is back, in which case `maintain` asks for a repair that loads it.
 	 */
-	readonly rollBack?: (options: { readonly runsCommand: boolean; readonly isRepair?: boolean }) => Promise<void>;
+	readonly rollBack?: (options: {
+		readonly runsCommand: boolean;
+		readonly isRepair?: boolean;
+		readonly onUndone?: () => void;
+	}) => Promise<void>;
 }
 
 /** A marker file that records the attempts of the `-exec` command, so that they are remembered across restarts. */

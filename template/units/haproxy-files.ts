@@ -26,6 +26,15 @@ interface UnitSteps {
 	readonly rewrite: (file: BundledFile) => Promise<void>;
 }
 
+interface RollbackSteps {
+	readonly restore: () => Promise<void>;
+	readonly reload: () => Promise<void>;
+	/** Returns whether the restored files are known to work. */
+	readonly verify: () => Promise<boolean>;
+	/** Called with the files that are as they were before the rollback, because their old servers have not helped. */
+	readonly onServersDropped: (paths: readonly string[]) => void;
+}
+
 /** Connects the steps of a unit to the drivers of its files with `haproxyServers`. It ignores all other files. */
 export class HaproxyFiles {
 	readonly #settings: ProxySettings;
@@ -99,18 +108,30 @@ export class HaproxyFiles {
 		for (const driver of this.#active) if (!driver.isReloadedByExec) driver.applied();
 	}
 
-	/** Runs the two steps of a rollback. */
-	async rollBack(restore: () => Promise<void>, reload: () => Promise<void>): Promise<void> {
+	/** Runs the steps of a rollback. Old servers stay only if the command and `verify` succeed with them. */
+	async rollBack({ restore, reload, verify, onServersDropped }: RollbackSteps): Promise<void> {
 		for (const driver of this.#active) await driver.beforeRollback();
 		await restore();
 		this.#routeStructures.clear();
 
+		const withOldServers: string[] = [];
+		let keepsOldServers = false;
 		try {
-			for (const driver of this.#active) await driver.afterRollback();
+			for (const path of this.#paths) {
+				const driver = this.#settings.haproxy.driverFor(path);
+				if (driver?.isActive && (await driver.afterRollback())) withOldServers.push(path);
+			}
+
 			await reload();
+			keepsOldServers = withOldServers.length === 0 || (await verify());
 		} finally {
 			// If this reload fails too, the driver notices the difference and repairs it.
 			for (const driver of this.#active) driver.applied();
+
+			if (!keepsOldServers && withOldServers.length > 0) {
+				for (const path of withOldServers) await this.#settings.haproxy.driverFor(path)?.dropOldServers();
+				onServersDropped(withOldServers);
+			}
 		}
 	}
 

@@ -224,9 +224,27 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		await haproxy.confirm();
 	}
 
+	async function verifyRestoredFiles(): Promise<boolean> {
+		try {
+			await runAction("verify: ", verify, actions.verifyTimeoutMs);
+			return true;
+		} catch (error) {
+			deps.log.error(errorMessage(error));
+			return false;
+		}
+	}
+
 	/** Restores the files that the last write replaced. With `runsCommand`, also runs the command to activate them. */
-	const rollBack: NonNullable<RunnerTemplate["rollBack"]> = async ({ runsCommand, isRepair }) => {
-		if (isRepair) return haproxy.rollBack(() => haproxy.restoreServers(), activateRestoredFiles);
+	const rollBack: NonNullable<RunnerTemplate["rollBack"]> = async ({ runsCommand, isRepair, onUndone }) => {
+		if (isRepair) {
+			return haproxy.rollBack({
+				restore: () => haproxy.restoreServers(),
+				reload: activateRestoredFiles,
+				verify: verifyRestoredFiles,
+				onServersDropped: () => onUndone?.(),
+			});
+		}
+
 		if (lastWrite === undefined) return;
 		const publication = lastWrite;
 		const { changed } = publication;
@@ -242,8 +260,15 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			await activateRestoredFiles();
 		};
 
-		await haproxy.rollBack(restore, reload);
-		if (runsCommand) await pendingMark?.clear();
+		let isUndone = false;
+		const onServersDropped = (paths: readonly string[]) => {
+			isUndone = changed.every(({ destination }) => paths.includes(destination));
+			if (isUndone) onUndone?.();
+		};
+
+		const works = async () => runsCommand && (await verifyRestoredFiles());
+		await haproxy.rollBack({ restore, reload, verify: works, onServersDropped });
+		if (runsCommand && !isUndone) await pendingMark?.clear();
 	};
 
 	const verifies = runsCommands && verify !== undefined;

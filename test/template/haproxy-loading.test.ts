@@ -190,14 +190,74 @@ test("a dead HAProxy is not ready until it is back", async () => {
 	await site.isReady(true);
 });
 
-test("without a socket, servers that fail verify are rolled back, also while the template fails", async () => {
+const templateBlock = (actions: string) =>
+	`template { source = "haproxy.ctmpl" destination = "haproxy.cfg" ${actions} }`;
+
+test.each([
+	["failed verify", `command = "reload" verify = "test ! -e broken" on_fail = "keep"`, "verify: "],
+	["used up its attempts", `command = "test ! -e broken || kill -9 $$; reload"`, "will not run again"],
+])("a dead HAProxy is restarted after a change that has %s", async (_, actions, message) => {
+	const site = await prepare(call("api"));
+	site.edit("tool.hcl", () => templateBlock(actions));
+	site.start(["-config", "tool.hcl", "-watch-templates"]);
+	await site.isReady(true);
+
+	site.edit("broken", () => "yes");
+	site.save(call("web"));
+	await site.logs(message);
+
+	rmSync(site.path("broken"));
+	process.kill(Number(site.read("haproxy.pid")), "SIGKILL");
+	await site.isReady(true);
+	await site.serves(["w"]);
+});
+
+/** Prepares a site whose HAProxy runs `loaded.cfg`, a copy of the file with another socket. */
+async function prepareWithoutSocket(actions: string) {
 	const site = await prepare(call("api"));
 	site.edit("reload", (text) => text.replace("-f haproxy.cfg", "-f loaded.cfg"));
 	site.edit("bin/reload", (text) =>
 		text.replace("./reload", "sed s/haproxy.sock/other.sock/ haproxy.cfg >loaded.cfg; $&"),
 	);
-	const actions = `command = "reload" verify = "! grep -q 'server bad' loaded.cfg"`;
-	site.edit("tool.hcl", () => `template { source = "haproxy.ctmpl" destination = "haproxy.cfg" ${actions} }`);
+	site.edit("tool.hcl", () => templateBlock(actions));
+	return site;
+}
+
+test.each([
+	["verify fails with the old ones too", `command = "reload" verify = "test ! -e broken"`, [], 4],
+	["-exec is the reload", `verify = "test ! -e broken"`, ["-exec", "reload"], 2],
+])("without a socket, new servers are loaded if %s", async (_, actions, words, reloads) => {
+	const site = await prepareWithoutSocket(actions);
+	site.start(["-config", "tool.hcl", ...words]);
+	await site.isReady(true);
+
+	site.edit("broken", () => "yes");
+	await site.addInstance("b");
+	await site.logs("verify: ");
+	await eventually("the last reload", () => site.reloads() === reloads);
+	await site.isReady(true);
+	await site.serves(["a", "b"]);
+	expect(site.output().includes("restored the old")).toBe(words.length === 0);
+});
+
+test("without a socket, the file follows the catalog if the command fails with the old servers too", async () => {
+	const site = await prepareWithoutSocket(`command = "test ! -e broken && reload" on_fail = "rollback"`);
+	site.start(["-config", "tool.hcl"]);
+	await site.isReady(true);
+
+	site.edit("broken", () => "yes");
+	await site.addInstance("b");
+	await site.logs("keeping the current servers");
+	await site.fileLists(["a", "b"]);
+	await site.isReady(false);
+
+	rmSync(site.path("broken"));
+	await site.serves(["a", "b"]);
+	await site.isReady(true);
+});
+
+test("without a socket, servers that fail verify are rolled back, also while the template fails", async () => {
+	const site = await prepareWithoutSocket(`command = "reload" verify = "! grep -q 'server bad' loaded.cfg"`);
 	site.start(["-config", "tool.hcl", "-watch-templates"]);
 	await site.isReady(true);
 
