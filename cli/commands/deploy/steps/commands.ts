@@ -12,11 +12,17 @@ const timeoutMsDefault = 30_000;
 const listenCheckMsMax = 3_000;
 
 /**
- * A command that exits with 0 if the container listens on any TCP port on all addresses. It matches a socket with a
+ * Matches any port except 33060, which is 8124 in hexadecimal. MySQL's X plugin opens that port before the server has
+ * converted its data.
+ */
+const portPattern = "([^8]...|8[^1]..|81[^2].|812[^4])";
+
+/**
+ * A command that exits with 0 if the container listens on a TCP port on all addresses. It matches a socket with a
  * local address of all zeros in state 0A (LISTEN). The result must be an exit code, because we do not attach to the
  * command's output.
  */
-export const listensCommand = ["grep", "-qsE", " 0+:[0-9A-F]{4} 0+:0000 0A ", "/proc/net/tcp", "/proc/net/tcp6"];
+export const listensCommand = ["grep", "-qsE", ` 0+:${portPattern} 0+:0000 0A `, "/proc/net/tcp", "/proc/net/tcp6"];
 
 /** grep exits with 1 or 2 if it finds nothing. Any other failure means that the image has no grep. */
 export const notListeningCodes: readonly unknown[] = [1, 2];
