@@ -17,7 +17,7 @@ function check(change: object, allowsNewMounts = false) {
 
 it.each([
 	["would lose access to its data", { movedData: ["/data"] }],
-	["moves its VOLUME", { movedVolume: "from /db/data to /db" }],
+	["may start without its data, because its new image moves its VOLUME", { movedVolume: "from /db/data to /db" }],
 	["mounts /local", { service: withMount("/local") }],
 	["mounts /remote", { service: withMount("/remote"), containers: [{ Mounts: [{ Destination: "/data" }] }] }],
 ])("refuses without -allow-new-mounts: %s", async (reason, change) => {
