@@ -44,6 +44,15 @@ it("no last line leads a database back to its older image", () => {
 		expect(decideOutcome(ending).text).not.toMatch(/disco rollback|previous Compose file/);
 });
 
+it("the last line shows the ways out for a service that only looks like a database", () => {
+	const failure = { ...endings[0], course: "reverted", outages: [], touched: ["db"] } as Ending;
+	const unfinished = [{ name: "db", wayBack: "image", images: ["db:2"], mayBeConverting: true }] as const;
+
+	const { text } = decideOutcome({ ...failure, unfinished, databases: ["db"] });
+	expect(text).toMatch(/read its log.* docker compose stop db\b.* not a database needs failure_action: rollback\./);
+	expect(decideOutcome({ ...failure, unfinished }).text).not.toMatch(/compose stop|failure_action/);
+});
+
 it("a rollback never ends with Deployed", () => {
 	for (const ending of endings.filter(({ command }) => command === "rollback"))
 		expect(decideOutcome(ending).text).not.toContain("Deployed");
