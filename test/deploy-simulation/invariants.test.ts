@@ -640,6 +640,37 @@ test.each([
 	expect(world.lines.join("\n").includes("web:4 -> web:3")).toBe(row.composed !== undefined);
 });
 
+test.each([
+	{ sequel: "the cause goes away", shape: {}, recovers: true, version: 2 },
+	{ sequel: "the cause goes away in stop first", shape: { hasUploads: true }, recovers: true, version: 2 },
+	{ sequel: "a deployment succeeds, and v3 fails again", shape: {}, recovers: true, deploys: true, version: 2 },
+	{ sequel: "the cause goes away, but the status is unknown", shape: {}, recovers: true, isUnknown: true, version: 1 },
+	{ sequel: "nothing changes", shape: {}, recovers: false, version: 1 },
+])("a failed rollback has moved the target, and $sequel", async (row) => {
+	const world = await runningWorld(row.shape);
+	const third = { ...first, number: 3 };
+	for (const number of [2, 3]) await world.deploy({ ...first, number });
+
+	const setBehaviour = async (versions: readonly number[], behaviour: Version["behaviour"]) => {
+		for (const image of world.dockers[0]?.names.values() ?? [])
+			if (versions.includes(image.version)) Object.assign(image, { behaviour });
+		await world.wait(30_000);
+	};
+	await setBehaviour([2, 3], "never-listens");
+	expect((await world.deploy(third, { isRollback: true }))?.Text).toContain("The next rollback skips this release");
+
+	if (row.recovers) await setBehaviour([2, 3], "good");
+	if (row.isUnknown) world.cluster.hasStatus = false;
+	if (row.deploys) {
+		expect((await world.deploy(third))?.Outcome).toBe("unchanged");
+		await setBehaviour([3], "never-listens");
+	}
+
+	await world.deploy(third, { isRollback: true });
+	expect([world.versions(), world.works()]).toEqual([[row.version], true]);
+	expect(/Skipping the release from \S+ \(\S*web:2\)/.test(world.lines.join("\n"))).toBe(row.version === 1);
+});
+
 const failedFixes: readonly Version[] = [
 	{ number: 2, behaviour: "crashes", setting: "changed" },
 	{ number: 3, behaviour: "crashes" },

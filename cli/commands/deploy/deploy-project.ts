@@ -16,6 +16,7 @@ export async function deployProject(session: Session): Promise<Report> {
 	const { project, hosts, journal, userOptions } = session;
 	const releases = await Releases.read(project, hosts, journal);
 	releases.warnAboutUnlistedHosts(session);
+	const hadRollbackIndex = journal.rollbackIndex !== undefined;
 	journal.rollbackIndex = 0;
 
 	if (!userOptions.isDryRun) {
@@ -27,6 +28,12 @@ export async function deployProject(session: Session): Promise<Report> {
 	const plan = { ...(await planProject(session, () => project)), unreleased: await releases.findUnreleased() };
 	const { report, isCommitted } = await executePlan("deploy", plan, session);
 	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
+
+	// A run without work stores no result, so it must clear the position that a failed rollback has left.
+	if (hadRollbackIndex && report.Outcome === "unchanged" && !userOptions.isDryRun) {
+		journal.rollbackIndex = undefined;
+		await journal.save();
+	}
 	return report;
 }
 
