@@ -180,7 +180,7 @@ export class TemplateCommands {
 		const { spec, commandRetry, canRollBack } = state;
 		if (spec.verify === undefined) return undefined;
 
-		const onlyLogs = commandRetry.isRepair && !canRollBack && !commandRetry.hasVerifyFailed && !this.#options.once;
+		const onlyLogs = commandRetry.isRepair && !canRollBack && !commandRetry.hasChangeFailed && !this.#options.once;
 		if (!onlyLogs) return this.#runAndReportError(spec.verify, [state]);
 
 		await spec.verify().catch((thrown: unknown) => this.#options.onNotice(asDiscoError(thrown)));

@@ -12,6 +12,8 @@ export class Retry {
 	#isDue = false;
 	#repair: Repair | undefined;
 	#isVerifyError = false;
+	/** The failure of the last change. It outlasts repairs, unless one passes the command and `verify`. */
+	#changeFailure: { readonly error: DiscoError; readonly isVerifyError: boolean } | undefined;
 
 	constructor(clock: Clock, onDue: () => void) {
 		this.#clock = clock;
@@ -37,8 +39,8 @@ export class Retry {
 		return this.#repair?.isDown === true;
 	}
 
-	get hasVerifyFailed(): boolean {
-		return this.#isVerifyError;
+	get hasChangeFailed(): boolean {
+		return this.#changeFailure !== undefined;
 	}
 
 	/** Whether the command itself has failed, as opposed to its `verify`. */
@@ -54,22 +56,29 @@ export class Retry {
 		this.#onDue();
 	}
 
-	/** Forgets a repair, with its error and its retries. */
+	/** Forgets a repair, with its error and its retries. The failure of an earlier change remains. */
 	endRepair(): void {
-		if (this.isRepair) this.reset();
+		if (!this.isRepair) return;
+
+		this.started();
 		this.#repair = undefined;
+		this.#error = this.#changeFailure?.error;
+		this.#isVerifyError = this.#changeFailure?.isVerifyError === true;
 	}
 
 	/** Stores the error of `verify`, which is never retried. */
 	verifyFailed(error: DiscoError): void {
 		this.failed(error, undefined);
 		this.#isVerifyError = true;
+		this.#changeFailure = { error, isVerifyError: true };
 	}
 
 	/** Stores the error, and schedules the next attempt unless `pauseMs` is undefined. */
 	failed(error: DiscoError, pauseMs: number | undefined): void {
-		this.reset();
+		this.started();
 		this.#error = error;
+		this.#isVerifyError = false;
+		if (!this.isRepair) this.#changeFailure = { error, isVerifyError: false };
 
 		if (pauseMs !== undefined) this.#timer = this.#clock.after(pauseMs, () => this.retryNow(error));
 	}
@@ -102,6 +111,7 @@ export class Retry {
 	reset(): void {
 		this.started();
 		this.#error = undefined;
+		this.#changeFailure = undefined;
 		this.#isVerifyError = false;
 	}
 }

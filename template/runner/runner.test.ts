@@ -759,6 +759,34 @@ describe("repairs", () => {
 		expect([errors, end()]).toEqual([["verify"], undefined]);
 	});
 
+	it.each([
+		["succeeds", undefined],
+		["becomes unnecessary", "recovered"],
+	] as const)("keep a change in the status that fails verify, if a failed restart %s", async (_, finding) => {
+		const write = async () => ({ changed: true });
+		const verify = () => Promise.reject(new Error("no response"));
+		const { find, failures, state } = await prepare({}, { write, verify, rollBack: undefined as never });
+		failures.set("command", "COMMAND_FAILED");
+		await find(down);
+
+		failures.clear();
+		await find(finding ?? { ...down, isRepeat: true }, 70);
+		expect(state()).toBe("failed");
+	});
+
+	it("verify a change whose command has used up its attempts", async () => {
+		let runs = 0;
+		const runCommand = async () => {
+			if (++runs <= 2) throw new DiscoError("COMMAND_TIMEOUT", "too slow");
+		};
+		const write = async () => ({ changed: true });
+		const verify = () => Promise.reject(new Error("no response"));
+		const { find, state } = await prepare({}, { write, runCommand, verify, rollBack: undefined as never });
+		await find("recovered", 70);
+		await find(down);
+		expect([runs, state()]).toEqual([3, "failed"]);
+	});
+
 	it("do not hide that the last change still fails verify", async () => {
 		const write = async () => ({ changed: true });
 		const verify = () => Promise.reject(new Error("no response"));
