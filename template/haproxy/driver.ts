@@ -10,7 +10,7 @@ import { LoadedMark, type LoadedStructure, readRegularFile } from "./loaded-mark
 import type { PublishedBackend } from "./published-backend.ts";
 import { ReloadState, type Trouble } from "./reload-state.ts";
 import type { ServersByBackend } from "./running-process.ts";
-import { type FoundSection, joinFile } from "./section.ts";
+import { type FoundSection, joinFile, parseSectionServers } from "./section.ts";
 import { reloadsWarning, ServerLines } from "./server-lines.ts";
 import type { Destination, DriverDependencies } from "./settings.ts";
 import { type HaproxyStatus, isApplied } from "./status.ts";
@@ -22,7 +22,12 @@ const rewriteDelayMs = 1_000;
 const execRetryTimeoutMs = 1_000;
 
 /** A finding for the runner, in which the unit still has to choose the steps of a repair. */
-type DriverFinding = Exclude<Finding, Repair> | Omit<Repair, "runsCommand" | "runsExec">;
+type DriverFinding = Exclude<Finding, Repair> | DriverRepair;
+
+interface DriverRepair extends Omit<Repair, "runsCommand" | "runsExec"> {
+	/** Whether the socket has worked and now fails. `isDown` also covers an HAProxy that may not have started yet. */
+	readonly hasDied: boolean;
+}
 
 /**
  * Makes the HAProxy processes of one file behave like a fresh start from the version that they have accepted. A process
@@ -63,7 +68,7 @@ export class Driver {
 	/** The last file that HAProxy is known to have had, with all of its servers. */
 	#working: ConfigFile | undefined;
 	/**
-	 * The file with the old servers, while a reload loads new ones that the socket could not apply. HAProxy is in sync
+	 * The file with the old servers, while a repair loads new ones that the socket could not apply. HAProxy is in sync
 	 * after that reload, but `verify` may still fail.
 	 */
 	#restorable: ConfigFile | undefined;
@@ -166,20 +171,15 @@ export class Driver {
 		await this.start();
 		const file = parseConfigFile(text, text === this.lines.output?.text ? this.lines.output : this.#disk.file);
 		const isNewStructure = file.structure !== this.#disk.file.structure;
-		const hasNewServers = !isNewStructure && text !== this.#disk.file.text;
-		const loadsServers = hasNewServers && (await this.#needsReloadForServers());
 
 		return {
-			needsReload: isNewStructure || loadsServers || this.#state.isDue,
+			needsReload: isNewStructure || this.#state.isDue,
 			before: async () => {
 				if (isNewStructure) await this.#expectProcess(file);
 			},
 			after: () => {
-				const isRefused = loadsServers && this.#connections.some(({ replies }) => replies);
-				if (isNewStructure || hasNewServers) this.#restorable = isRefused ? this.#disk.file : undefined;
-				if (loadsServers) this.#expectReload(text);
-
-				this.#state.isDue ||= isNewStructure || loadsServers;
+				if (text !== this.#disk.file.text) this.#restorable = undefined;
+				this.#state.isDue ||= isNewStructure;
 				if (this.#state.isDue) this.#lateLoad = "possible";
 				this.#setDisk(file);
 			},
@@ -195,14 +195,12 @@ export class Driver {
 		return this.destination?.reloadedBy === "command" && (kind === "unseen" || kind === "differs");
 	}
 
-	/** Returns whether new servers are a change like any other. A socket that has worked gets its grace period first. */
-	async #needsReloadForServers(): Promise<boolean> {
-		if (!this.#lacksRuntimeApi) return false;
-		if (this.#state.trouble !== undefined) return true;
-
-		// HAProxy may have started since the last poll.
-		await this.#sync();
-		return this.#findSocketTrouble()?.kind === "unseen";
+	/** Returns whether loading this older file would bring back no instance that is gone, critical or in maintenance. */
+	#mayRestoreServers({ sections }: ConfigFile): boolean {
+		return sections.every((section) => {
+			const backend = this.#disk.backends.get(section.backend);
+			return parseSectionServers(section).every((server) => backend?.mayRestore(server) === true);
+		});
 	}
 
 	/** Records that the command is due without a new structure. Returns whether that repeats a repair. */
@@ -292,11 +290,6 @@ export class Driver {
 	/** Called before a rollback, which changes the file like a write. */
 	async beforeRollback(): Promise<void> {
 		await this.#expectProcess(this.#disk.file);
-		if (this.#rollsBackServers) this.#rejectedText = this.#disk.file.text;
-	}
-
-	get #rollsBackServers(): boolean {
-		return this.#lacksRuntimeApi || this.#restorable !== undefined;
 	}
 
 	/** Undoes the changes of servers that a repair has loaded. */
@@ -304,6 +297,7 @@ export class Driver {
 		const file = this.#restorable;
 		if (file === undefined) return;
 
+		this.#rejectedText = this.#disk.file.text;
 		await this.destination?.rewrite(file.text);
 		this.#deps.log.warn(`${this.#config.file}: restored the old servers`);
 	}
@@ -316,11 +310,12 @@ export class Driver {
 		const rejected = this.#disk.file;
 		this.#setDisk(this.#readFile());
 
-		const { text, structure } = this.#disk.file;
-		const keepsServers = this.#rollsBackServers && (structure === rejected.structure || this.#state.hasApplied(text));
-		if (keepsServers) this.#expectReload(text);
+		const { file } = this.#disk;
+		const isRepair = this.#restorable !== undefined && file.text !== rejected.text;
+		const hasWorked = this.#lacksRuntimeApi && this.#state.hasApplied(file.text);
+		if (isRepair || (hasWorked && this.#mayRestoreServers(file))) this.#expectReload(file.text);
 		else await this.#rewrite();
-		return keepsServers && structure === rejected.structure && text !== rejected.text;
+		return isRepair;
 	}
 
 	/** Writes the current servers again, because the old ones have not helped. A repair without a rollback loads them. */
@@ -378,19 +373,28 @@ export class Driver {
 		if (!this.#deps.once) return this.#state.needsRepair(this.#disk.file.text);
 
 		const mayRepair = this.destination.reloadedBy === "command" && !this.#state.isDue && !this.#hasRepaired;
-		return mayRepair && this.#findTrouble()?.kind === "differs";
+		const kind = this.#findTrouble()?.kind;
+		const hasNewServers = this.#working?.text !== this.#disk.file.text;
+		return mayRepair && (kind === "differs" || (kind === "unseen" && hasNewServers));
 	}
 
 	#beginRepair(): DriverFinding {
 		const { text, structure } = this.#disk.file;
-		const hasNewServers = this.#working?.structure === structure && this.#working.text !== text;
-		this.#restorable = hasNewServers && this.#lacksRuntimeApi ? this.#working : undefined;
+		const kind = this.#findTrouble()?.kind;
+		// After a reboot, the file exists but HAProxy does not run, so the first reload is probably its start.
+		const isStart = kind === "unseen" && !this.#state.hasEverApplied && !this.#deps.once;
+
+		const old = this.#working;
+		const hasNewServers = old?.structure === structure && old.text !== text;
+		const canRollBack = hasNewServers && !isStart && this.#lacksRuntimeApi && this.#mayRestoreServers(old);
+		this.#restorable = canRollBack ? old : undefined;
 		this.#hasRepaired = true;
 
 		return {
 			isRepeat: this.#expectReload(text) && !this.#deps.once,
-			isDown: this.#findTrouble()?.kind === "down",
-			canRollBack: this.#restorable !== undefined,
+			isDown: kind === "down" || isStart,
+			hasDied: kind === "down",
+			canRollBack,
 		};
 	}
 

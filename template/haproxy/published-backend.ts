@@ -1,10 +1,10 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { HaproxyBackendConfig } from "../config/index.ts";
 import { Backend, type BackendSpec } from "./backend.ts";
-import { formatNamedServer, selectInstances } from "./instances.ts";
+import { formatNamedServer, type Instance, selectInstances } from "./instances.ts";
 import { createPropagation } from "./propagation.ts";
 import { sectionText } from "./section.ts";
-import type { Server } from "./server.ts";
+import { endpointText, type Server } from "./server.ts";
 import { parseServerOptions, type ServerOptions } from "./server-options.ts";
 import type { ServiceFeed } from "./service-feed.ts";
 import type { BackendStatus } from "./status.ts";
@@ -59,6 +59,7 @@ export class PublishedBackend {
 	readonly #serverOptions: ServerOptions;
 	readonly #desired: Backend;
 	readonly #propagation = createPropagation();
+	#instances: readonly Instance[] = [];
 	/** The messages about instances that HAProxy cannot use. */
 	#leftOut: readonly string[] = [];
 	/** The change that some HAProxy does not have yet. */
@@ -98,6 +99,7 @@ export class PublishedBackend {
 		this.#latestIndex = index;
 
 		const selected = selectInstances(allowed.records, this.#serverOptions.agentChecked, allowsHostNames);
+		this.#instances = selected.instances;
 		this.#leftOut = [...allowed.leftOut, ...selected.leftOut];
 		for (const reason of this.#leftOut) feed.warnOnce(reason);
 
@@ -122,6 +124,25 @@ export class PublishedBackend {
 		onChange(this);
 		this.waiters.wake();
 	};
+
+	/**
+	 * Returns whether a rollback may restore this server of an older file. Its instance must still be in the backend, and
+	 * must not have entered maintenance.
+	 */
+	mayRestore(old: Server): boolean {
+		if (old.state === "maint") return true;
+
+		const current = this.goal?.servers.find(({ name }) => name === old.name);
+		if (current === undefined || current.state === "maint") return false;
+		if (current.state === "drain" && old.state !== "drain") return false;
+
+		const endpoint = endpointText(current);
+		if (endpoint === endpointText(old)) return true;
+
+		// A slot can pass to another instance, so only the server's name shows that the same instance has moved.
+		const isNamesake = ({ label, longLabel }: Instance) => label === old.name || longLabel === old.name;
+		return this.#instances.some((instance) => isNamesake(instance) && endpointText(instance) === endpoint);
+	}
 
 	/** Records that the HAProxy at `socket` has a goal. Returns the change if it was the last of `sockets` to get it. */
 	recordApplied(socket: string, generation: number, sockets: readonly string[]): AppliedChange | undefined {

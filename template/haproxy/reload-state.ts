@@ -76,6 +76,10 @@ export class ReloadState {
 		if (this.#repair?.text === text) this.#repair.atMs = this.#clock.monotonicMs();
 	}
 
+	get hasEverApplied(): boolean {
+		return this.#appliedText !== undefined;
+	}
+
 	hasApplied(text: string): boolean {
 		return text === this.#appliedText;
 	}

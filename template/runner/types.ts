@@ -19,9 +19,9 @@ export interface Repair {
 	readonly runsExec: boolean;
 	/** Whether the previous repair was for the same file and has not helped, which makes this one a retry. */
 	readonly isRepeat: boolean;
-	/** Whether the program is down, in which case a failed command is not fatal, and is retried until it is back. */
+	/** Whether the program is down or may not have started, so that a failed command is retried and is not fatal. */
 	readonly isDown: boolean;
-	/** Whether the file has changed since the program last had it. */
+	/** Whether a failure of `verify` may restore the file that the program had before. */
 	readonly canRollBack: boolean;
 }
 

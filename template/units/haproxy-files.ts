@@ -29,10 +29,10 @@ interface UnitSteps {
 interface RollbackSteps {
 	readonly restore: () => Promise<void>;
 	readonly reload: () => Promise<void>;
-	/** Returns whether the restored files are known to work. */
-	readonly verify: () => Promise<boolean>;
-	/** Called with the files that are as they were before the rollback, because their old servers have not helped. */
-	readonly onServersDropped: (paths: readonly string[]) => void;
+	/** Returns whether the old servers of a repair are known to work. */
+	readonly verify?: () => Promise<boolean>;
+	/** Called if the current servers are back, because the old ones have not helped. */
+	readonly onServersDropped?: (() => void) | undefined;
 }
 
 /** Connects the steps of a unit to the drivers of its files with `haproxyServers`. It ignores all other files. */
@@ -123,14 +123,14 @@ export class HaproxyFiles {
 			}
 
 			await reload();
-			keepsOldServers = withOldServers.length === 0 || (await verify());
+			keepsOldServers = withOldServers.length === 0 || (await verify?.()) === true;
 		} finally {
 			// If this reload fails too, the driver notices the difference and repairs it.
 			for (const driver of this.#active) driver.applied();
 
 			if (!keepsOldServers && withOldServers.length > 0) {
 				for (const path of withOldServers) await this.#settings.haproxy.driverFor(path)?.dropOldServers();
-				onServersDropped(withOldServers);
+				onServersDropped?.();
 			}
 		}
 	}
@@ -147,19 +147,19 @@ export class HaproxyFiles {
 			const awaitsExec = driver.isReloadedByExec && progress.command === "succeeded";
 			for (const found of await driver.maintain(awaitsExec ? progress.exec : progress.command)) {
 				if (typeof found === "string") findings.push(found);
-				else findings.push({ ...found, ...this.#chooseSteps(driver.isReloadedByExec, found.isDown) });
+				else findings.push({ ...found, ...this.#chooseSteps(driver.isReloadedByExec, found.hasDied) });
 			}
 		}
 		return findings;
 	}
 
-	#chooseSteps(isReloadedByExec: boolean, isDown: boolean) {
+	#chooseSteps(isReloadedByExec: boolean, hasDied: boolean) {
 		const { program } = this.#settings;
 		// A program that outlives HAProxy's socket is another program, or an HAProxy that was asked to stop.
-		const leavesProgram = isDown && program.started() && (this.#hasCommand || program.mayBeStopping());
+		const leavesProgram = hasDied && program.started() && (this.#hasCommand || program.mayBeStopping());
 
 		// `verify` runs before `-exec`, so it would only find that HAProxy is down.
-		return { runsCommand: this.#hasCommand || !isDown, runsExec: isReloadedByExec && !leavesProgram };
+		return { runsCommand: this.#hasCommand || !hasDied, runsExec: isReloadedByExec && !leavesProgram };
 	}
 }
 

@@ -241,7 +241,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 				restore: () => haproxy.restoreServers(),
 				reload: activateRestoredFiles,
 				verify: verifyRestoredFiles,
-				onServersDropped: () => onUndone?.(),
+				onServersDropped: onUndone,
 			});
 		}
 
@@ -260,15 +260,8 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			await activateRestoredFiles();
 		};
 
-		let isUndone = false;
-		const onServersDropped = (paths: readonly string[]) => {
-			isUndone = changed.every(({ destination }) => paths.includes(destination));
-			if (isUndone) onUndone?.();
-		};
-
-		const works = async () => runsCommand && (await verifyRestoredFiles());
-		await haproxy.rollBack({ restore, reload, verify: works, onServersDropped });
-		if (runsCommand && !isUndone) await pendingMark?.clear();
+		await haproxy.rollBack({ restore, reload });
+		if (runsCommand) await pendingMark?.clear();
 	};
 
 	const verifies = runsCommands && verify !== undefined;

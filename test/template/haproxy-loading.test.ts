@@ -240,20 +240,48 @@ test.each([
 	expect(site.output().includes("restored the old")).toBe(words.length === 0);
 });
 
-test("without a socket, the file follows the catalog if the command fails with the old servers too", async () => {
+test("without a socket, servers are not rolled back if the command fails", async () => {
 	const site = await prepareWithoutSocket(`command = "test ! -e broken && reload" on_fail = "rollback"`);
 	site.start(["-config", "tool.hcl"]);
 	await site.isReady(true);
 
 	site.edit("broken", () => "yes");
 	await site.addInstance("b");
-	await site.logs("keeping the current servers");
-	await site.fileLists(["a", "b"]);
 	await site.isReady(false);
+	await site.fileLists(["a", "b"]);
 
 	rmSync(site.path("broken"));
 	await site.serves(["a", "b"]);
 	await site.isReady(true);
+	expect(site.output()).not.toContain("restored the old");
+});
+
+test("without a socket, a rollback does not bring back an instance that has left", async () => {
+	const site = await prepareWithoutSocket(`command = "reload" verify = "grep -q 'server b' loaded.cfg"`);
+	const leaving = await site.addInstance("b");
+	site.start(["-config", "tool.hcl"]);
+	await site.isReady(true);
+
+	await leaving.deregister();
+	await site.logs("verify: ");
+	await site.isReady(true);
+	await site.serves(["a"]);
+	expect(site.output()).not.toContain("restored the old");
+});
+
+test("after a reboot, the start of HAProxy is retried, and is neither fatal nor rolled back", async () => {
+	const site = await prepare(call("api"));
+	site.edit("tool.hcl", () => templateBlock(""));
+	expect(await site.run("-once", "-config", "tool.hcl")).toMatchObject({ exitCode: 0 });
+
+	await site.addInstance("b");
+	const command = "echo >>tries; test $(wc -l <tries) -gt 2 || kill -9 $$; reload";
+	site.edit("tool.hcl", () => templateBlock(`command = "${command}" verify = "false" error_fatal = true`));
+	site.start(["-config", "tool.hcl"]);
+	await site.logs("verify: ");
+	await site.isReady(true);
+	await site.serves(["a", "b"]);
+	expect(site.output()).not.toContain("restored the old");
 });
 
 test("without a socket, servers that fail verify are rolled back, also while the template fails", async () => {
@@ -262,16 +290,16 @@ test("without a socket, servers that fail verify are rolled back, also while the
 	await site.isReady(true);
 
 	const bad = await site.addInstance("bad");
-	await site.logs("restored the old file");
+	await site.logs("restored the old servers");
 	await site.logs("Runtime API");
 	await site.fileLists(["a"]);
 	await site.serves(["a"]);
-	expect(site.reloads()).toBe(3);
+	await eventually("the reload of the old servers", () => site.reloads() === 3);
 
 	site.save("{{ env }}");
 	await site.logs("wrong number of args");
 	await site.addInstance("b");
-	await site.logs("restored the old servers");
+	await eventually("the second rollback", () => site.reloads() === 5);
 	await site.fileLists(["a"]);
 
 	await bad.deregister();
