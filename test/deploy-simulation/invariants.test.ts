@@ -671,6 +671,22 @@ test.each([
 	expect(/Skipping the release from \S+ \(\S*web:2\)/.test(world.lines.join("\n"))).toBe(row.version === 1);
 });
 
+test.each([false, true])(
+	"a killed rollback keeps its target while another service is up to date: %s",
+	async (hasUploads) => {
+		const world = await runningWorld({ hasDatabase: true, hasUploads });
+		const third = { ...first, number: 3 };
+		for (const number of [2, 3]) await world.deploy({ ...first, number });
+
+		await world.deploy(third, { isRollback: true, interruption: { kind: "kill", afterMs: 3_000 } });
+		await world.wait(30_000);
+		expect((await world.deploy(third, { services: ["db"] }))?.Outcome).toBe("unchanged");
+
+		await world.deploy(third, { isRollback: true });
+		expect(world.versions()).toEqual([2]);
+	},
+);
+
 const failedFixes: readonly Version[] = [
 	{ number: 2, behaviour: "crashes", setting: "changed" },
 	{ number: 3, behaviour: "crashes" },

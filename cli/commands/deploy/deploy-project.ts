@@ -29,8 +29,10 @@ export async function deployProject(session: Session): Promise<Report> {
 	const { report, isCommitted } = await executePlan("deploy", plan, session);
 	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
 
-	// A run without work stores no result, so it must clear the position that a failed rollback has left.
-	if (hadRollbackIndex && report.Outcome === "unchanged" && !userOptions.isDryRun) {
+	// A run without work stores no result, so it must clear the position that a failed rollback has left. An unfinished
+	// rollback of another service still needs it.
+	const isSettled = report.Outcome === "unchanged" && Object.keys(journal.pending).length === 0;
+	if (hadRollbackIndex && isSettled && !userOptions.isDryRun) {
 		journal.rollbackIndex = undefined;
 		await journal.save();
 	}
