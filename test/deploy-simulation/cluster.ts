@@ -1,6 +1,12 @@
 import type { RouteStatus, StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
-import { type DeploymentProgress, type DeploymentResult, withoutHolds } from "../../lib/catalog/deployments.ts";
+import type { Facts } from "../../lib/api/verdict/facts.ts";
+import {
+	type DeploymentProgress,
+	type DeploymentResult,
+	parseProgress,
+	withoutHolds,
+} from "../../lib/catalog/deployments.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { parseRouteAddress } from "../../lib/routes/index.ts";
 import { addCounts, noCounts } from "../../lib/traffic/index.ts";
@@ -40,6 +46,7 @@ export class ClusterModel {
 	readonly #maintenance = new Map<ContainerModel, string>();
 	#gates = new GateIndex([]);
 	#result: DeploymentResult | undefined;
+	#isLocked = false;
 	#turn = 0;
 	/** The balancers report nothing during these periods. */
 	silence = (_nowMs: number) => false;
@@ -53,6 +60,9 @@ export class ClusterModel {
 	otherHolds: readonly string[] = [];
 	/** False if the hosts have version 0.7.0. */
 	hasStatus = true;
+	/** The machines that have disco 0.8.0. */
+	readonly outdatedNodes: string[] = [];
+	readonly removedNodes: string[] = [];
 	/** Returns the routes in the status, given the project's own. */
 	listRoutes = (own: StatusRoute): readonly StatusRoute[] => [own];
 	/** The addresses that the command has removed. */
@@ -71,6 +81,7 @@ export class ClusterModel {
 	}
 
 	#publish(isLocked: boolean): void {
+		this.#isLocked = isLocked;
 		const gates = this.progress?.Gates;
 		const index = new GateIndex(gates ? [["shop", isLocked ? gates : withoutHolds(gates)]] : []);
 		this.#clock.after(lagMs, () => {
@@ -79,9 +90,11 @@ export class ClusterModel {
 	}
 
 	#routed(): Routed[] {
-		return this.dockers.flatMap((docker) =>
+		const members = this.dockers.filter(({ node }) => !this.removedNodes.includes(node));
+		return members.flatMap((docker) =>
 			docker
 				.running()
+				.filter(({ name }) => name.includes("shop-"))
 				.filter(({ description }) => description.Env.some((line: string) => line.startsWith("SERVICE_80_ROUTE=")))
 				.map((container) => ({
 					docker,
@@ -93,7 +106,7 @@ export class ClusterModel {
 	}
 
 	#isHealthy({ docker, container }: Routed): boolean {
-		if (docker.health(container) === "unhealthy") return false;
+		if (docker.isOff || docker.health(container) === "unhealthy") return false;
 		return docker.health(container) !== "starting" || this.#gates.isHealthy(container.name, docker.node);
 	}
 
@@ -189,6 +202,13 @@ export class ClusterModel {
 		return { routes, isKnown: this.#report(undefined).Balancers.length > 0, isTruncated: false };
 	}
 
+	/** Returns the facts from which `disco status` judges the deployments. */
+	facts(): Partial<Facts> {
+		const progress = parseProgress(JSON.stringify(this.progress ?? {}));
+		const records = new Map(progress && [["shop", progress]]);
+		return this.#isLocked ? { runningDeployments: records } : { deployments: records };
+	}
+
 	#probe(instance: Routed, token: string): InstanceProbe {
 		const key = `${instance.container.id} ${token}`;
 		const pending = { State: "pending", Text: "GET / has no response yet" } as const;
@@ -210,7 +230,8 @@ export class ClusterModel {
 		if (this.leaderChange(this.#clock.monotonicMs())) return { Balancers: [], Silent: [] };
 		const [routed, inRotation] = [this.#routed(), this.#inRotation().map(({ key }) => key)];
 
-		const Balancers = this.dockers.map(({ node }, at) => {
+		const machines = this.dockers.filter(({ isOff }) => !isOff);
+		const Balancers = machines.map(({ node }, at) => {
 			const counts = (key: string) => (at === 0 ? this.#counts.get(key) : undefined) ?? noCounts;
 			const Instances = routed.map((instance) => {
 				const { docker, container, id, key } = instance;

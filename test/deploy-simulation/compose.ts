@@ -4,6 +4,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type ContainerModel, type DockerModel, type ImageModel, serviceOf } from "./docker.ts";
 
 const startupMs = 300;
+const hashLabel = "com.docker.compose.config-hash";
 
 /** Models Compose for one project on one host. docs/internals/deploy.md lists the modelled behaviours. */
 export class ComposeModel {
@@ -87,7 +88,7 @@ export class ComposeModel {
 	}
 
 	#isOutdated({ description, image }: ContainerModel, service: Service): boolean {
-		const hasSameHash = description.Labels["hash"] === this.#describe(service).Labels.hash;
+		const hasSameHash = description.Labels[hashLabel] === this.#describe(service).Labels[hashLabel];
 		return !hasSameHash || image.Id !== this.#docker.findImage(service.image)?.Id;
 	}
 
@@ -107,7 +108,7 @@ export class ComposeModel {
 			Labels: {
 				"com.docker.compose.project": this.#project.name,
 				"com.docker.compose.service": name,
-				hash: JSON.stringify([image, environment, Mounts, NetworkMode]),
+				[hashLabel]: JSON.stringify([image, environment, Mounts, NetworkMode]),
 			},
 			...("healthcheck" in definition && {
 				Healthcheck: { Test: ["CMD", "check"], ...(definition.healthcheck as object) },

@@ -50,6 +50,8 @@ export interface ContainerModel {
 	/** When Docker's health checks have ended, in wall time. */
 	checksMs: readonly number[];
 	exitCode: number;
+	/** In wall time. */
+	createdMs: number;
 	startedMs: number;
 	address: string;
 	/** The addresses that nginx resolved at startup. */
@@ -76,6 +78,8 @@ export class DockerModel {
 	readonly node: string;
 	readonly all: ContainerModel[] = [];
 	readonly names = new Map<string, ImageModel>();
+	/** Whether the machine has no power. Its containers then keep the state that a boot restores. */
+	isOff = false;
 	missingPaths: readonly string[] = [];
 	/** Whether the application returns 500 while no database listens. */
 	needsDatabase = false;
@@ -179,7 +183,10 @@ export class DockerModel {
 
 		const id = `${this.node.slice(1)}${(++this.#created).toString(16).padStart(11, "0")}`.padEnd(64, "0");
 		const stopped = { status: "created", exitCode: 0, startedMs: 0, address: "", upstreams: [], checksMs: [] } as const;
-		const container: ContainerModel = { id, name, description, image, restarts: 0, health: "starting", ...stopped };
+		const container: ContainerModel = {
+			...{ id, name, description, image, restarts: 0, health: "starting", createdMs: this.#clock.nowMs() },
+			...stopped,
+		};
 		this.all.push(container);
 		return container;
 	}
@@ -252,6 +259,7 @@ export class DockerModel {
 
 		return {
 			...{ Id: id, Name: name, Image: image.Id, RestartCount: container.restarts, Config, HostConfig },
+			Created: new Date(container.createdMs).toISOString(),
 			State: {
 				Status: status,
 				StartedAt: new Date(this.#clock.nowMs() - this.#clock.monotonicMs() + container.startedMs).toISOString(),

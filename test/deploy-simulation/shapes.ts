@@ -30,6 +30,8 @@ export interface Shape {
 	readonly startsFirst: boolean;
 	/** Whether each version reuses the previous version's image name. */
 	readonly movesTag: boolean;
+	/** Whether the same version has another image ID on each host. */
+	readonly buildsOnEachHost?: boolean;
 }
 
 /** One state of the Compose file. */
@@ -43,6 +45,8 @@ export interface Version {
 	readonly movesVolume?: boolean;
 	readonly directory?: string;
 	readonly setting?: string;
+	readonly replicas?: number;
+	readonly project?: string;
 }
 
 export const pick = <const Choice>(random: Random, ...choices: readonly Choice[]) =>
@@ -58,12 +62,14 @@ export function randomShape(random: Random): Shape {
 	};
 }
 
-/** Returns the project, and the registry with its images. */
-export function describeProject(shape: Shape, version: Version) {
+/** Returns the project, and the registry with its images for one node. */
+export function describeProject(shape: Shape, version: Version, node = "") {
 	const registry = new Map<string, ImageModel>();
 	const image = (role: ImageModel["role"], number: number, behaviour: Behaviour = "good") => {
 		const name = `${role}:${shape.movesTag ? "latest" : number}`;
-		const Id = `sha256:${Buffer.from(`${number}${role}`).toString("hex").padEnd(64, "0")}`;
+		const Id = `sha256:${Buffer.from(`${number}${shape.buildsOnEachHost ? node : ""}${role}`)
+			.toString("hex")
+			.padEnd(64, "0")}`;
 		const Volumes = { [version.movesVolume ? "/db" : "/db/data"]: {} };
 		registry.set(name, { Id, role, behaviour, version: number, ...(role === "database" && { Config: { Volumes } }) });
 		return { image: name, pull_policy: "always" };
@@ -94,7 +100,7 @@ export function describeProject(shape: Shape, version: Version) {
 		environment: { ...(!shape.hasNginx && routed), ...(version.setting && { SETTING: version.setting }) },
 		volumes: shape.hasUploads ? [{ type: "bind", source: `${directory}/uploads`, target: "/uploads" }] : [],
 		...(shape.stopGracePeriod && { stop_grace_period: shape.stopGracePeriod }),
-		deploy: { replicas: shape.replicas, update_config },
+		deploy: { replicas: version.replicas ?? shape.replicas, update_config },
 		depends_on,
 		...(shape.hasHealthCheck && { healthcheck: {} }),
 		...supervision,
@@ -123,6 +129,6 @@ export function describeProject(shape: Shape, version: Version) {
 			...supervision,
 		};
 
-	const project: Project = parseProject(JSON.stringify({ name: "shop", services }));
+	const project: Project = parseProject(JSON.stringify({ name: version.project ?? "shop", services }));
 	return { project, registry };
 }

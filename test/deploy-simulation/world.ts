@@ -140,17 +140,39 @@ export class World {
 		return this.#until(pause(ms, this.clock));
 	}
 
-	async composeUp(version: Version): Promise<void> {
-		const { project, registry } = describeProject(this.#shape, version);
-		for (const docker of this.dockers)
-			await this.#until(new ComposeModel(docker, project, registry, this.clock).upAll());
+	async composeUp(version: Version, nodes?: readonly string[]): Promise<void> {
+		for (const docker of this.#select(nodes)) await this.#until(this.#compose(docker, version).upAll());
+	}
+
+	powerOff(node: string): void {
+		for (const docker of this.#select([node])) docker.isOff = true;
+	}
+
+	async boot(node: string): Promise<void> {
+		for (const docker of this.#select([node])) {
+			docker.isOff = false;
+			for (const container of docker.running()) {
+				await this.#until(docker.stop(container));
+				docker.start(container);
+			}
+		}
+		await this.wait(5_000);
+	}
+
+	#select(nodes: readonly string[] | undefined): readonly DockerModel[] {
+		return nodes?.flatMap((name) => this.dockers.filter(({ node }) => node === name)) ?? this.dockers;
+	}
+
+	#compose(docker: DockerModel, version: Version): ComposeModel {
+		const { project, registry } = describeProject(this.#shape, version, docker.node);
+		return new ComposeModel(docker, project, registry, this.clock);
 	}
 
 	/** Returns undefined if the command was killed. */
 	async deploy(version: Version, options: CommandOptions = {}): Promise<Report | undefined> {
 		const { isRollback, nodes, interruption, timeoutMs, stopped, ...choices } = options;
 		const { clock, cluster } = this;
-		const { project, registry } = describeProject(this.#shape, version);
+		const { project } = describeProject(this.#shape, version);
 		const [aborted, killed] = [new AbortController(), new AbortController()];
 
 		for (const docker of stopped === undefined ? [] : this.dockers)
@@ -166,13 +188,13 @@ export class World {
 				},
 			});
 
-		const listed = this.dockers.filter(({ node }) => nodes?.includes(node) ?? true);
-		const hosts = listed.map((docker) => ({
-			...{ node: docker.node, nodes: this.dockers.map(({ node }) => node), disco: undefined },
+		const members = this.dockers.map(({ node }) => node).filter((node) => !cluster.removedNodes.includes(node));
+		const hosts = this.#select(nodes).map((docker) => ({
+			...{ node: docker.node, nodes: members, disco: undefined },
 			hasStatus: cluster.hasStatus,
 			engine: killable(docker.engine()),
 			agent: killable(cluster.agent(docker)),
-			compose: killable(new ComposeModel(docker, project, registry, clock)),
+			compose: killable(this.#compose(docker, version)),
 			containers: async (service?: string) =>
 				docker.all
 					.filter((each) => service === undefined || serviceOf(each) === service)
