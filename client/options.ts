@@ -38,7 +38,10 @@ export interface AnnouncedTool {
 	 * Returns the current state. It is sent to the agent, so it must not contain secrets. To alter an entry of `Changes`
 	 * or `Routes`, replace it with a new object.
 	 */
-	readonly state: () => Pick<Announcement, "Ready" | "Summary" | "Files" | "Problems" | "Changes" | "Routes">;
+	readonly state: () => Pick<
+		Announcement,
+		"Ready" | "Summary" | "Files" | "Problems" | "Changes" | "Routes" | "Containers"
+	>;
 	/**
 	 * Lets a tool report when it is idle, so that the client does not have to poll `state`. The state of an idle tool is
 	 * read only after its next event, and when the announcement is renewed.

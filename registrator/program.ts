@@ -13,6 +13,7 @@ import { helpText, ignoredOptionWarnings, type Options, parseCommandLine } from 
 import { protectFromOutages, type SelfRestart } from "./outage/index.ts";
 import type { Overview } from "./reconcile/types.ts";
 import { type AnnouncedSource, buildAnnouncedState } from "./report/announcement.ts";
+import { ComposeContainers } from "./report/compose-containers.ts";
 import { ContainerTimes } from "./report/container-times.ts";
 import { createStatus } from "./report/status.ts";
 import { openSites, type Site } from "./sites.ts";
@@ -96,12 +97,14 @@ async function start(
 	// Every registration and failure is logged, so a log line signals that the state may have changed.
 	logger.tap?.({ level: "info", json: false }, () => activity.notify());
 
+	const composeContainers = new ComposeContainers();
+
 	// A long-running registrator announces itself and its state to the agent with this description.
 	const tool = {
 		activity,
 		name: "disco-registrator",
 		version: async () => version,
-		state: () => ({ ...buildAnnouncedState(announcedSources), Changes: times.log.changes }),
+		state: () => ({ ...buildAnnouncedState(announcedSources, composeContainers), Changes: times.log.changes }),
 	};
 	const realBackend = openBackend(options.uri, environment, { ...options, ...(isLongRunning ? { tool } : {}) });
 	const backend = options.dry ? createDryRunBackend(realBackend) : realBackend;
@@ -161,7 +164,8 @@ async function start(
 				isBridged: embedding?.isBridged,
 			});
 			const marked = marksContainers ? withContainerMark(unmarked, site.owner) : unmarked;
-			return embedding?.adapt?.(marked) ?? marked;
+			const listed = marksContainers && sites.length === 1 ? composeContainers.wrapServiceSource(marked) : marked;
+			return embedding?.adapt?.(listed) ?? listed;
 		};
 
 		const waitForDocker = !isOff(environment["DISCO_REGISTRATOR_WAIT_FOR_DOCKER"] || "false");

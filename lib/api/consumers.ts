@@ -114,6 +114,17 @@ export interface ToolProblem {
 	readonly Peer?: string;
 }
 
+/** A running container of a Compose project. */
+export interface ComposeContainer {
+	readonly Name: string;
+	readonly Project: string;
+	readonly Service: string;
+	/** The first 12 digits of its image's ID. */
+	readonly Image: string;
+	/** When it was created, by its machine's clock, in milliseconds since the Unix epoch. */
+	readonly CreatedMs: number;
+}
+
 /** The body of `PUT /v1/disco/announce`, with which a tool reports its state. */
 export interface Announcement {
 	readonly Name: string;
@@ -138,6 +149,8 @@ export interface Announcement {
 	readonly RoutesLeftOut?: number;
 	/** The forward auth services of a balancer's routes. Balancers and agents up to 0.8.0 do not pass this field on. */
 	readonly AuthServices?: readonly string[];
+	/** The Compose containers on a registrator's machine. Registrators and agents up to 0.8.0 do not pass them on. */
+	readonly Containers?: readonly ComposeContainer[];
 	/**
 	 * The time of the announcement by the tool's clock, in milliseconds since the Unix epoch. Required with `Changes`.
 	 */

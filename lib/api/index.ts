@@ -45,6 +45,7 @@ export type {
 export { type ClusterStage, clusterStages, includesStage } from "./cluster-stage.ts";
 export {
 	type Announcement,
+	type ComposeContainer,
 	type Consumer,
 	type KeptParts,
 	type ReceivedAnnouncement,

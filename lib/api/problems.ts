@@ -39,7 +39,7 @@ export const problemCodes = /* @__PURE__ */ [
 	["balancer-missing", "balancer-not-ready", "balancer-silent", "balancer-problem"] as const,
 	["registrator-silent", "tool-not-ready", "tool-problem", "network-not-connected"] as const,
 	["route-down", "route-refused", "route-degraded", "route-updating"] as const,
-	["deploy-unfinished", "deploy-failed"] as const,
+	["deploy-unfinished", "deploy-missed", "deploy-failed"] as const,
 	["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const,
 	["node-critical", "node-warning", "check-timeout", "ttl-expired", "maintenance", "port-closed"] as const,
 	["service-orphaned", "node-orphaned", "node-address-double", "instance-double", "port-unpublished"] as const,

@@ -2,6 +2,8 @@
  * The KV keys in which `disco deploy` records its state, and the formats of their values. `disco status`, the
  * notifications and the web UI read them (docs/reference/deploy.md).
  */
+import { type ProjectCoverage, parseCoverage } from "./coverage.ts";
+import { toFields, toStrings } from "./record-fields.ts";
 
 /** Every machine's balancer token may write under this prefix. */
 export const deploymentPrefix = "disco/routes/state/deploy/";
@@ -30,6 +32,8 @@ export interface DeploymentProgress {
 	readonly Removing?: readonly string[];
 	/** The services in the catalog whose routes are new. They need not work yet while the command holds its lock. */
 	readonly Starting?: readonly string[];
+	/** The machines that have each service's current version. It outlasts the command, unless 0.8.0 runs the next. */
+	readonly Coverage?: ProjectCoverage;
 	/** Absent in records written by 0.5.0. */
 	readonly Gates?: Gates;
 }
@@ -97,7 +101,7 @@ export function parseDeploymentKey(key: string, kind: KeyKind): string | undefin
 
 /** Parses the value of a `lock` key. Returns undefined if it is not in the format that `disco deploy` writes. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
-	const { Author, Since, Pending, Gates, RollbackIndex, Converting, Removing, Starting } = parseObject(text);
+	const { Author, Since, Pending, Gates, RollbackIndex, Converting, Removing, Starting, Coverage } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const validPending = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
@@ -108,6 +112,7 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 		...(Converting !== undefined && { Converting: toStrings(Converting) }),
 		...(Removing !== undefined && { Removing: toStrings(Removing) }),
 		...(Starting !== undefined && { Starting: toStrings(Starting) }),
+		...(Coverage !== undefined && { Coverage: parseCoverage(Coverage) }),
 		Pending: Object.fromEntries(validPending),
 		...(Gates !== undefined && { Gates: parseGates(Gates) }),
 	};
@@ -131,15 +136,6 @@ function parseGates(value: unknown): Gates {
 /** Returns the gates that remain once `disco deploy` has exited, and will never release what it held. */
 export function withoutHolds(gates: Gates): Gates {
 	return { ...gates, Held: [], Routes: [] };
-}
-
-/** Returns the fields of a parsed JSON object, or an empty object if the value is null or a primitive. */
-export function toFields(value: unknown): Readonly<Record<string, unknown>> {
-	return typeof value === "object" ? { ...value } : {};
-}
-
-function toStrings(value: unknown): readonly string[] {
-	return Array.isArray(value) ? value.filter((each) => typeof each === "string") : [];
 }
 
 /** Parses the value of a `result` key. Returns undefined if it is not in the format that `disco deploy` writes. */

@@ -96,6 +96,11 @@ export function restartState({ inspect }: Container): { restarts: number; exitCo
 	};
 }
 
+/** Returns the ID of the container's image, and when the container was created. */
+export function origin({ inspect }: Container): { imageId: string; createdAtMs: number } {
+	return { imageId: text(field(inspect, "Image")), createdAtMs: parseTimestampMs(text(field(inspect, "Created"))) };
+}
+
 /** Returns whether Docker would restart the container if it failed now. */
 export function restartsAfterFailure(container: Container): boolean {
 	const policy = field(field(container.inspect, "HostConfig"), "RestartPolicy");

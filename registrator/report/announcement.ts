@@ -1,5 +1,6 @@
 import type { AnnouncedTool, ToolProblem } from "../../client/index.ts";
 import type { Overview } from "../reconcile/types.ts";
+import type { ComposeContainers } from "./compose-containers.ts";
 import type { SyncStatus } from "./status.ts";
 
 /**
@@ -12,7 +13,10 @@ export interface AnnouncedSource {
 }
 
 /** Summarizes the registrator's state for the announcement that it sends to the agent. */
-export function buildAnnouncedState(sources: readonly AnnouncedSource[]): ReturnType<AnnouncedTool["state"]> {
+export function buildAnnouncedState(
+	sources: readonly AnnouncedSource[],
+	composeContainers?: ComposeContainers,
+): ReturnType<AnnouncedTool["state"]> {
 	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
 	const containers = overviews.flatMap((overview) => overview.containers);
 	const services = overviews.flatMap((overview) => overview.services);
@@ -41,6 +45,7 @@ export function buildAnnouncedState(sources: readonly AnnouncedSource[]): Return
 		Summary: parts.join(", "),
 		Files: [],
 		Problems: [...blocking, ...sources.flatMap(({ status }) => containerProblems(status))],
+		...(isListed && composeContainers && { Containers: composeContainers.list(containers) }),
 	};
 }
 

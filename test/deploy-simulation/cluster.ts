@@ -1,6 +1,7 @@
 import type { RouteStatus, StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
 import type { Facts } from "../../lib/api/verdict/facts.ts";
+import { shortImageId } from "../../lib/catalog/coverage.ts";
 import {
 	type DeploymentProgress,
 	type DeploymentResult,
@@ -206,7 +207,36 @@ export class ClusterModel {
 	facts(): Partial<Facts> {
 		const progress = parseProgress(JSON.stringify(this.progress ?? {}));
 		const records = new Map(progress && [["shop", progress]]);
-		return this.#isLocked ? { runningDeployments: records } : { deployments: records };
+
+		const tools = Object.entries(this.#reportContainers()).map(([Node, Containers]) => ({ Node, Containers }));
+		const routes = this.#status().routes.map((each) => ({ ...each, State: "ok", Problems: [], Balancers: [] }));
+		return {
+			...(this.#isLocked ? { runningDeployments: records } : { deployments: records }),
+			tools: tools.map((tool) => ({ ...tool, Ready: true, Files: [] })) as unknown as Facts["tools"],
+			routes: routes as unknown as Facts["routes"],
+		};
+	}
+
+	/** Returns what the registrators report, by node. */
+	#reportContainers(project?: string) {
+		const reporting = this.dockers.filter(({ node, isOff }) => !isOff && !this.outdatedNodes.includes(node));
+		const describe = (docker: DockerModel) =>
+			docker.running().map((container) => ({
+				...{ Name: container.name, Node: docker.node, Service: serviceOf(container) },
+				Project: container.description.Labels["com.docker.compose.project"] as string,
+				Image: shortImageId(container.image.Id),
+				CreatedMs: container.createdMs,
+			}));
+
+		const isWanted = ({ Project }: { readonly Project: string }) => Project === (project ?? Project);
+		return Object.fromEntries(reporting.map((docker) => [docker.node, describe(docker).filter(isWanted)]));
+	}
+
+	/** Returns the lock's value as the agent on a node parses it. */
+	#readProgress(node: string): DeploymentProgress | undefined {
+		if (this.progress === undefined || !this.outdatedNodes.includes(node)) return this.progress;
+		const { Coverage: _, ...known } = this.progress;
+		return known;
 	}
 
 	#probe(instance: Routed, token: string): InstanceProbe {
@@ -288,7 +318,8 @@ export class ClusterModel {
 			forgetRoute: async ({ Address }: StatusRoute) => void this.forgotten.push(Address),
 			readLock: async () => ({
 				holder: "none",
-				progress: this.progress,
+				progress: this.#readProgress(docker.node),
+				reported: this.#reportContainers("shop"),
 				result: this.#result,
 				otherHolds: this.otherHolds,
 			}),

@@ -98,6 +98,14 @@ const complete: Readonly<Record<string, Scenario>> = {
 			await oneByOne(world, good(2), { isRollback: true });
 		},
 	},
+	"a rollback goes machine by machine, after plain Compose on m3": {
+		async run(world) {
+			await world.deploy(good(1));
+			await world.deploy(good(2), on("m1", "m2"));
+			await world.composeUp(good(2), ["m3"]);
+			await oneByOne(world, good(2), { isRollback: true });
+		},
+	},
 	"the project runs on two machines only": {
 		nodes: ["m1", "m2"],
 		run: (world) => world.deploy(good(2), on("m1", "m2")),
@@ -219,10 +227,8 @@ const lines: string[] = [];
 
 function readStatus(world: World) {
 	const verdict = judge(world.cluster.facts());
-	const problems = verdict.Problems.filter(({ Code }) => Code.startsWith("deploy-"));
-	const Counts = Object.fromEntries(problems.map(({ Code }) => [Code, 1]));
-	const summary = describeStatus({ ...verdict, Counts, Status: problems.length > 0 ? verdict.Status : "ok" });
-	return { problems, text: [summary, ...problems.map(({ Text, Advice }) => `${Text}; ${Advice}`)].join(": ") };
+	const details = verdict.Problems.map(({ Text, Advice }) => `${Text}; ${Advice}`);
+	return { problems: verdict.Problems, text: [describeStatus(verdict), ...details].join(": ") };
 }
 
 function describeMachines({ dockers }: World): string {
@@ -263,9 +269,12 @@ describe.each([
 	for (const [name, scenario] of Object.entries(missed))
 		test(name, async () => {
 			const world = await play(scenario);
+			expect(readStatus(world).problems).toMatchObject([{ Code: "deploy-missed", Subject: { Name: "shop@m3" } }]);
+
 			await followAdvice(world);
 			lines.push(`after the advice: ${describeMachines(world)}, ${readStatus(world).text}`);
 			expect(readStatus(world).problems).toEqual([]);
+			expect(world.versions()).toHaveLength(1);
 		});
 
 	for (const [name, scenario] of Object.entries(complete))

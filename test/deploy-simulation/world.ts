@@ -192,6 +192,7 @@ export class World {
 		const hosts = this.#select(nodes).map((docker) => ({
 			...{ node: docker.node, nodes: members, disco: undefined },
 			hasStatus: cluster.hasStatus,
+			hasCoverage: !cluster.outdatedNodes.includes(docker.node),
 			engine: killable(docker.engine()),
 			agent: killable(cluster.agent(docker)),
 			compose: killable(this.#compose(docker, version)),

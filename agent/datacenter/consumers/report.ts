@@ -1,5 +1,6 @@
 import type {
 	Announcement,
+	ComposeContainer,
 	Consumer,
 	KeptParts,
 	ReceivedAnnouncement,
@@ -109,6 +110,11 @@ const changeBody = objectOf(
 	{ ignoreUnknown: true },
 );
 
+const containerBody = objectOf(
+	{ Name: text, Project: text, Service: text, Image: text, CreatedMs: integer },
+	{ ignoreUnknown: true },
+);
+
 const keptBody = objectOf(
 	{ ChangesStart: integer, ChangesCount: integer, Uses: listOf(integer) },
 	{ ignoreUnknown: true },
@@ -128,6 +134,7 @@ const announcementFields = {
 	Routes: listOf(routeBody),
 	RoutesLeftOut: integer,
 	AuthServices: listOf(text),
+	Containers: listOf(containerBody),
 	Clock: integer,
 	ValidMs: integer,
 	Updates: integer,
@@ -273,10 +280,21 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 			RoutesLeftOut: input.RoutesLeftOut ?? 0,
 		}),
 		...(input.AuthServices && { AuthServices: input.AuthServices.map(truncateText) }),
+		...(input.Containers && { Containers: input.Containers.map(toComposeContainer) }),
 		...(input.Clock === undefined ? {} : { Clock: input.Clock }),
 		...(input.ValidMs === undefined ? {} : { ValidMs: input.ValidMs }),
 		...(input.Updates === undefined ? {} : { Updates: input.Updates }),
 		...(input.Kept && { Kept: toKeptParts(input.Kept) }),
+	};
+}
+
+function toComposeContainer(input: ReturnType<typeof containerBody>): ComposeContainer {
+	return {
+		Name: truncateText(input.Name),
+		Project: truncateText(input.Project),
+		Service: truncateText(input.Service),
+		Image: truncateText(input.Image),
+		CreatedMs: input.CreatedMs ?? 0,
 	};
 }
 

@@ -27,8 +27,6 @@ export interface DeployOptions extends UserOptions {
 	/** The options to pass to every `docker compose` command. */
 	readonly composeOptions: readonly string[];
 	readonly hosts: readonly string[];
-	/** Whether to deploy only the named services, without the services that they depend on. */
-	readonly skipsDependencies: boolean;
 	readonly readyMs: number;
 	readonly conversionMs: number;
 	readonly isJson: boolean;

@@ -15,6 +15,10 @@ export interface UserOptions {
 	readonly isDryRun: boolean;
 	/** The options that select the same project and hosts, for use in suggested commands. */
 	readonly selectionFlags: string;
+	/** The words of those options that select the project's files. */
+	readonly fileOptions?: readonly string[];
+	/** Whether to deploy only the named services, without the services that they depend on. */
+	readonly skipsDependencies?: boolean;
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Consumer, RouteTrafficDetail, Tool, Trace, Use } from "../../../../lib/api/index.ts";
 import { withoutPause } from "../../../../lib/async/steps.ts";
+import { deploymentKey } from "../../../../lib/catalog/deployments.ts";
 import { routeKeys } from "../../../../lib/routes/index.ts";
 import { withView } from "./filter-results.ts";
 import { isMachineToken } from "./operator-rules.ts";
@@ -55,6 +56,14 @@ export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "
 	// The list of forward auth services also describes the hidden routes.
 	const { AuthServices: _, ...visible } = tool;
 	return { ...visible, Routes: routes };
+}
+
+/** Removes the containers of the projects whose deployments the caller may not read. */
+function withReadableContainers(requester: Requester, tool: Tool): Tool {
+	const containers = tool.Containers?.filter(({ Project }) => requester.may(keyRead, deploymentKey(Project, "lock")));
+	return containers === undefined || containers.length === tool.Containers?.length
+		? tool
+		: { ...tool, Containers: containers };
 }
 
 /** Keeps only the states of a tool's files, because the other fields contain key names and possibly values. */
@@ -185,7 +194,10 @@ export const consumerRules: FamilyRules<"consumers"> = {
 
 			const isPartial =
 				value.some((tool, position) => tool !== readable[position]) || value.length < result.value.length;
-			return withView(requester, { ...result, value }, { value, isPartial });
+
+			// Hidden containers do not make the result partial, because only the check of deployments needs them.
+			const shown = value.map((tool) => withReadableContainers(requester, tool));
+			return withView(requester, { ...result, value: shown }, { value: shown, isPartial });
 		},
 	},
 };

@@ -1,6 +1,7 @@
 import { type Client, HttpStatusError, isClientError, kvText } from "../../../../client/index.ts";
 import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { deploySessionPrefix, noLeaderText } from "../../../../lib/api/matched-texts.ts";
+import { listReportedContainers, type PlacedContainer } from "../../../../lib/api/verdict/left-behind.ts";
 import { containerKey, isStartingCheck } from "../../../../lib/catalog/container-instances.ts";
 import {
 	type DeploymentProgress,
@@ -26,6 +27,8 @@ export interface LockState {
 	readonly result?: DeploymentResult | undefined;
 	/** The other projects whose deployments are holding requests. Only present on request, and never from 0.7.0. */
 	readonly otherHolds?: readonly string[];
+	/** The project's running containers on each node that reports them. Only present on request. */
+	readonly reported?: Readonly<Record<string, readonly PlacedContainer[]>>;
 }
 
 interface Identity {
@@ -35,6 +38,8 @@ interface Identity {
 	readonly nodes: readonly string[];
 	/** Whether `routeStatus` and `forgetRoute` exist. The tunnel of 0.7.0 exits if they are called. */
 	readonly hasStatus?: boolean;
+	/** Whether `readLock` returns the lock's `Coverage`, which 0.8.0 drops. */
+	readonly hasCoverage?: boolean;
 }
 
 const statusTimeoutMs = 8_000;
@@ -74,7 +79,8 @@ export class DirectAgent {
 
 		const { NodeName, NodeID } = (await this.#client.agent.self()).Config;
 		const clusterIds = [NodeID, ...nodes.map(({ ID }) => ID)];
-		return { node: NodeName, id: NodeID, clusterIds, nodes: nodes.map(({ Node }) => Node), hasStatus: true };
+		const abilities = { hasStatus: true, hasCoverage: true };
+		return { node: NodeName, id: NodeID, clusterIds, nodes: nodes.map(({ Node }) => Node), ...abilities };
 	}
 
 	/** Returns the service instances that are registered on this agent, with their routes and health. */
@@ -154,16 +160,23 @@ export class DirectAgent {
 	}
 
 	/** Returns who holds the project's lock (`self` is this command), the progress in it, and the last result. */
-	async readLock(project: string, { withOtherHolds = false } = {}): Promise<LockState> {
+	async readLock(project: string, { withOtherHolds = false, withContainers = false } = {}): Promise<LockState> {
 		const { value: pair } = await this.#client.kv.get(deploymentKey(project, "lock"), consistentRead);
 		const { value: last } = await this.#client.kv.get(deploymentKey(project, "result"), consistentRead);
 		const stored = {
 			progress: pair && parseProgress(kvText(pair)),
 			result: last && parseResult(kvText(last)),
 			...(withOtherHolds && { otherHolds: (await this.#listHoldingProjects()).filter((name) => name !== project) }),
+			...(withContainers && { reported: await this.#listContainers(project) }),
 		};
 		if (!pair?.Session) return { holder: "none", ...stored };
 		return { holder: pair.Session === this.#session ? "self" : "other", ...stored };
+	}
+
+	async #listContainers(project: string): Promise<NonNullable<LockState["reported"]>> {
+		const registrators = (await this.#client.consumers.tools()).filter(({ Containers }) => Containers !== undefined);
+		const containers = listReportedContainers(registrators).filter(({ Project }) => Project === project);
+		return Object.fromEntries(registrators.map(({ Node }) => [Node, containers.filter((each) => each.Node === Node)]));
 	}
 
 	async #listHoldingProjects(): Promise<readonly string[]> {

@@ -18,6 +18,8 @@ export interface Host {
 	readonly compose: Compose;
 	/** Absent if the host runs 0.7.0, whose agent lacks `routeStatus` and `forgetRoute`. */
 	readonly hasStatus?: boolean;
+	/** Absent if the host runs 0.8.0, whose agent drops the lock's `Coverage`. */
+	readonly hasCoverage?: boolean;
 	readonly agent: DeployAgent;
 	/** The disco-edge or disco-all container; undefined with a separate agent. */
 	readonly disco: Container | undefined;

@@ -2,7 +2,8 @@
  * Pure functions for a project's release history, which `disco rollback` uses. A release is the set of images that ran
  * after a deployment. It includes no environment variables, because they may be secrets.
  */
-import { parseObject, toFields } from "../../../../lib/catalog/deployments.ts";
+import { parseObject } from "../../../../lib/catalog/deployments.ts";
+import { toFields } from "../../../../lib/catalog/record-fields.ts";
 import { imageBaseName } from "./renames.ts";
 
 const releasesMax = 3;

@@ -1,6 +1,9 @@
+import type { Coverage, ProjectCoverage } from "../../../catalog/coverage.ts";
 import { deploymentKey } from "../../../catalog/deployments.ts";
+import { groupBy } from "../../../collections/group-by.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
+import { findLeftBehind, listReportedContainers, type PlacedContainer } from "../left-behind.ts";
 import { shellWord } from "../shell-word.ts";
 
 /** The maximum number of services that a message lists. */
@@ -37,4 +40,51 @@ function chooseAdvice(project: string, pending: readonly string[], { members, is
 	if (knowsAllNodes && !pending.some(isOnLiveNode))
 		return `these machines are down or have left; deploy to them when they return, or if they are permanently gone, run ${deleteRecord}`;
 	return `run disco deploy again with the same hosts; if these services no longer exist, run ${deleteRecord}`;
+}
+
+/** Reports the machines that run a service in a version from before its last completed deployment. */
+export function findMissedDeployments({ deployments, tools, routes }: Facts): readonly Finding[] {
+	const recorded = [...(deployments ?? [])].filter(([, { Coverage }]) => Coverage !== undefined);
+	if (recorded.length === 0) return [];
+	const byProject = groupBy(listReportedContainers(tools), ({ Project }) => Project);
+
+	return recorded.flatMap(([project, { Coverage = {}, Pending }]) => {
+		// An unfinished service has its own warning.
+		const missed = findLeftBehind(Coverage, byProject.get(project) ?? [], routes).filter(
+			({ Service, Node }) => !Object.hasOwn(Pending, `${Service}@${Node}`),
+		);
+
+		return [...groupBy(missed, ({ Node }) => Node)].map(([node, containers]) => {
+			const services = [...new Set(containers.map(({ Service }) => Service))].sort();
+			return warning(
+				"deploy-missed",
+				`${node} has missed the last deployment of ${project}, and runs another version of ${services.join(", ")}`,
+				adviseCatchUp(Coverage, containers),
+				about("cluster", `${project}@${node}`),
+			);
+		});
+	});
+}
+
+/** Returns the commands that bring the containers of one project and machine up to date. */
+function adviseCatchUp(services: ProjectCoverage, containers: readonly PlacedContainer[]): string {
+	const steps = containers.flatMap((container) => {
+		const coverage = services[container.Service];
+		return coverage === undefined ? [] : { service: container.Service, command: formatCommand(coverage, container) };
+	});
+
+	const commands = [...groupBy(steps, ({ command }) => command)].map(([command, group]) => {
+		const names = [...new Set(group.map(({ service }) => shellWord(service)))].sort();
+		return `${command} ${names.join(" ")}`;
+	});
+	return `with the files of the version that the other machines run, run ${commands.join(" && ")}`;
+}
+
+function formatCommand(coverage: Coverage, { Project, Node, Image }: PlacedContainer): string {
+	const { IsRollback, Earlier, FileOptions, DeployOptions } = coverage;
+
+	// A rollback helps only a machine that has the version that the others have just left.
+	const needsRollback = IsRollback && Earlier[0]?.Images.includes(Image);
+	const command = needsRollback ? ["rollback"] : ["deploy", ...DeployOptions];
+	return ["disco", ...command, ...FileOptions, "-p", Project, "-H", `ssh://${Node}`].map(shellWord).join(" ");
 }

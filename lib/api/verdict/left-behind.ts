@@ -1,0 +1,62 @@
+/** Finds the containers that a project's deployments have not reached. The status and `disco deploy` share this rule. */
+import { type Coverage, isLeftBehind, type ProjectCoverage } from "../../catalog/coverage.ts";
+import type { ComposeContainer, Tool } from "../consumers.ts";
+
+export interface PlacedContainer extends ComposeContainer {
+	readonly Node: string;
+}
+
+interface Route {
+	readonly Instances: readonly { readonly ID: string; readonly Node: string }[];
+}
+
+/** Returns the running Compose containers that the registrators report. */
+export function listReportedContainers(tools: readonly Tool[]): readonly PlacedContainer[] {
+	return tools.flatMap(({ Node, Containers = [] }) => Containers.map((container) => ({ ...container, Node })));
+}
+
+/** Returns those of a project's `containers` that have missed the last deployment of their service. */
+export function findLeftBehind(
+	services: ProjectCoverage,
+	containers: readonly PlacedContainer[],
+	routes: readonly Route[],
+): readonly PlacedContainer[] {
+	return Object.entries(services).flatMap(([service, recorded]) => {
+		const own = containers.filter(({ Service }) => Service === service);
+		const coverage = withRunningImages(recorded, own);
+
+		return own
+			.filter((container) => isLeftBehind(coverage, container.Node, container))
+			.filter(({ Node }) => !servesOtherSite(Node, coverage, containers, routes));
+	});
+}
+
+/** Also accepts the versions that the covered machines run now, because plain Compose may have changed them. */
+function withRunningImages(coverage: Coverage, containers: readonly PlacedContainer[]): Coverage {
+	const running = containers.filter(({ Node }) => coverage.Nodes.includes(Node)).map(({ Image }) => Image);
+	const restored = coverage.Earlier.filter(({ Images }) => Images.some((image) => running.includes(image)));
+
+	return {
+		...coverage,
+		SinceMs: Math.min(coverage.SinceMs, ...restored.map(({ SinceMs }) => SinceMs)),
+		Images: [...coverage.Images, ...running, ...restored.flatMap(({ Images }) => Images)],
+	};
+}
+
+/**
+ * Returns whether the project has routes on `node`, and shares none of them with a covered machine. It is then another
+ * installation with the same name, such as one for staging.
+ */
+function servesOtherSite(
+	node: string,
+	{ Nodes }: Coverage,
+	containers: readonly PlacedContainer[],
+	routes: readonly Route[],
+): boolean {
+	// An instance's default ID is HOST:CONTAINER:PORT.
+	const names = containers.filter(({ Node }) => Node === node).map(({ Name }) => `:${Name}:`);
+	const served = routes.filter(({ Instances }) =>
+		Instances.some(({ ID, Node }) => Node === node && names.some((name) => ID.includes(name))),
+	);
+	return served.length > 0 && !served.some(({ Instances }) => Instances.some(({ Node }) => Nodes.includes(Node)));
+}

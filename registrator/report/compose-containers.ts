@@ -1,0 +1,42 @@
+import type { ComposeContainer } from "../../lib/api/index.ts";
+import { shortImageId } from "../../lib/catalog/coverage.ts";
+import { type Container, origin } from "../docker/container.ts";
+import type { ServiceSource } from "../mapping/service-source.ts";
+import type { Overview } from "../reconcile/types.ts";
+
+/** The list must fit into an announcement, next to the history of changes. */
+const containersMax = 500;
+
+/** Lists the running containers of Compose projects, so that the status can find those that missed a deployment. */
+export class ComposeContainers {
+	readonly #byId = new Map<string, ComposeContainer>();
+
+	/** Wraps the function that maps containers to services. The wrapper records containers without services too. */
+	wrapServiceSource(mapServices: ServiceSource): ServiceSource {
+		return (container, ...others) => {
+			this.#record(container);
+			return mapServices(container, ...others);
+		};
+	}
+
+	/** Forgets the containers that are gone, and returns those that are running. */
+	list(containers: Overview["containers"]): readonly ComposeContainer[] {
+		const known = new Set(containers.map(({ id }) => id));
+		for (const id of this.#byId.keys()) if (!known.has(id)) this.#byId.delete(id);
+
+		const running = containers.flatMap(({ id, phase }) => (phase === "kept" ? [] : (this.#byId.get(id) ?? [])));
+		return running.sort((a, b) => a.CreatedMs - b.CreatedMs).slice(0, containersMax);
+	}
+
+	#record(container: Container): void {
+		const [Project, Service, oneOff] = ["project", "service", "oneoff"].map(
+			(name) => container.labels[`com.docker.compose.${name}`],
+		);
+		// A container inherits the first two labels from an image that Compose has built.
+		if (!Project || !Service || oneOff !== "False") return;
+
+		const { imageId, createdAtMs } = origin(container);
+		const facts = { Image: shortImageId(imageId), CreatedMs: Math.floor(createdAtMs) };
+		this.#byId.set(container.id, { Name: container.name, Project, Service, ...facts });
+	}
+}
