@@ -28,7 +28,7 @@ step_old_node() (
 )
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
-[ -x "$tools/bin/etcd-newest" ] || { echo "the release suite needs its tools: npm run tools -- release" >&2 && exit 1; }
+[ -x "$tools/bin/etcd-newest" ] && [ -x "$tools/bin/haproxy-3.4" ] || { echo "the release suite needs its tools: npm run tools -- release" >&2 && exit 1; }
 machine_path=$PATH
 PATH=$tools/node/bin:$PATH
 run_steps "$@"

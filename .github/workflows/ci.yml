@@ -34,7 +34,7 @@ jobs:
     env:
       NEEDS_TOOLS: ${{ matrix.suite != 'quick' && matrix.suite != 'check' }}
       EXTRA_TOOLS: ${{ matrix.suite == 'release' && 'release' || '' }}
-      # The tools use this state of Debian's archive once its testing release no longer has HAProxy 3.2.
+      # The tools use this state of Debian's archive once Debian no longer has HAProxy 3.2 or 3.4.
       DISCO_DEBIAN_SNAPSHOT: https://snapshot.debian.org/archive/debian/20270101T000000Z
     steps:
       - uses: actions/checkout@v5

@@ -1,5 +1,5 @@
 import { pause } from "../../lib/env/index.ts";
-import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { type HaproxyClient, HaproxyMaster, ignoreNoReply } from "../../lib/haproxy/index.ts";
 import type { HaproxyCommand } from "../../lib/process/edge-start.ts";
 import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
@@ -133,13 +133,21 @@ export class HaproxyProcesses {
 	async drain(giveUp?: AbortSignal): Promise<void> {
 		await this.stopListening();
 
-		const { client, system } = this.#dependencies;
+		const { client, system, log } = this.#dependencies;
 		const { clock } = client;
 		const hasSuccessor = await system.accepts(haproxySocket);
 		const tunnelsEndMs = clock.monotonicMs() + tunnelGraceMs;
 
+		let hasWarned = false;
+		const treatAsUnknown = (error: unknown) => {
+			if (errorCode(error) !== "HAPROXY_ANSWER") return ignoreNoReply(error);
+			if (!hasWarned) log(`waiting for HAProxy to exit, because its requests are unknown: ${errorMessage(error)}`);
+			hasWarned = true;
+			return undefined;
+		};
+
 		const isBusy = async (socket: string) => {
-			const streams = await new HaproxyMaster(client, socket).countOpenStreams().catch(ignoreNoReply);
+			const streams = await new HaproxyMaster(client, socket).countOpenStreams().catch(treatAsUnknown);
 			if (streams === undefined) return true;
 
 			const waitsForTunnels = streams.webSockets + streams.tcp > 0 && clock.monotonicMs() < tunnelsEndMs;

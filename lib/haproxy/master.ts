@@ -2,6 +2,7 @@ import { Backoff } from "../async/backoff.ts";
 import { pause } from "../env/index.ts";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { type HaproxyClient, isNoReplyError } from "./client.ts";
+import { parseSessions } from "./sessions.ts";
 
 /** How long HAProxy may take to reload. */
 const reloadMs = 60_000;
@@ -119,15 +120,12 @@ export class HaproxyMaster {
 		const counts = { requests: 0, webSockets: 0, tcp: 0 };
 
 		for (const sendToWorker of this.#createWorkerSenders(processes, replyMs)) {
-			for (const stream of (await sendToWorker("show sess all")).split(/^0x/m)) {
-				// Count only streams that came in through a listener, because the Runtime API and HAProxy's own tasks have
-				// streams too.
-				if (!/^ {2}frontend=(?!GLOBAL ).*listener=\S+ \(id=[1-9]/m.test(stream)) continue;
+			const sessions = parseSessions(await sendToWorker("show sess all"));
 
-				// Only HTTP streams have a transaction. Status 101 means that the connection was upgraded to a WebSocket.
-				const status = /^ {2}txn=.* status=(\S+)/m.exec(stream)?.[1];
+			for (const { status } of sessions.filter(({ isFromClient }) => isFromClient)) {
+				// Status 101 means that the connection was upgraded to a WebSocket.
 				if (status === undefined) counts.tcp++;
-				else counts[status === "101" ? "webSockets" : "requests"]++;
+				else counts[status === 101 ? "webSockets" : "requests"]++;
 			}
 		}
 		return counts;
@@ -139,17 +137,8 @@ export class HaproxyMaster {
 		const replies: string[] = [];
 		for (const send of this.#createWorkerSenders(processes, timeoutMs)) replies.push(await send("show sess all"));
 
-		return (
-			replies
-				.flatMap((reply) => reply.split(/^0x/m))
-				// The status is -1 at first, and 0 after an interim response such as 100 Continue.
-				.filter((stream) => /^ {2}txn=.* status=(?:-1|0) /m.test(stream))
-				.map((stream) => ({
-					backend: /^ {2}backend=(\S+)/m.exec(stream)?.[1] ?? "",
-					server: /^ {2}server=(\S+)/m.exec(stream)?.[1] ?? "",
-					receivedBytes: Number(/^ {2}req=.* total=(\d+)/m.exec(stream)?.[1] ?? 0),
-				}))
-		);
+		const unanswered = replies.flatMap(parseSessions).filter(({ status }) => status === -1 || status === 0);
+		return unanswered.map(({ backend, server, receivedBytes }) => ({ backend, server, receivedBytes }));
 	}
 
 	/**

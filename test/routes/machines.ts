@@ -8,9 +8,9 @@ import type { Caller, ContainerService } from "../../lib/catalog/container-insta
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { currentHaproxy } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { whileRunning } from "../support/programs.ts";
-import { programPath } from "../support/tools.ts";
 import { newDir, startBalancer, type TestBalancer } from "./support.ts";
 
 interface Endpoint {
@@ -49,7 +49,7 @@ export class LinkedMachine {
 			"-link-port=8303",
 			"-tcp-ports=7000",
 			`-key-file=${this.dir}/../key`,
-			`-program=${programPath("haproxy-3.2")}`,
+			`-program=${currentHaproxy()}`,
 			...this.flags,
 		];
 

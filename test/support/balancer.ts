@@ -24,12 +24,21 @@ export async function startUpstreams(host: string, count: number): Promise<Upstr
 	};
 }
 
+/** Whether this run repeats a file for the HAProxy of the tag `haproxy:lts`, and for nothing else. */
+const testsNewestHaproxy = process.env["DISCO_TEST_HAPROXY"] === "newest";
+
+/** Returns the HAProxy of our images, or with DISCO_TEST_HAPROXY=newest its successor. */
+export function currentHaproxy(): string {
+	return programPath(testsNewestHaproxy ? "haproxy-3.4" : "haproxy-3.2");
+}
+
 /**
  * Returns the HAProxy on the PATH and the other versions that scripts/test-tools.sh installs, or only DISCO_HAPROXY.
  */
 export function haproxyPrograms(): readonly string[] {
 	const wanted = process.env["DISCO_HAPROXY"];
 	if (wanted !== undefined) return [wanted];
+	if (testsNewestHaproxy) return [currentHaproxy()];
 	return ["haproxy", "haproxy-2.8", "haproxy-3.0", "haproxy-3.2"].map(programPath);
 }
 
@@ -49,7 +58,7 @@ export function routeHaproxies(): readonly string[] {
 /** Returns the flags of `disco-template balancer` that select each of `routeHaproxies`, and nginx. */
 export function routeBalancerFlags(): readonly string[] {
 	const flags = routeHaproxies().map((program) => `-program=${program}`);
-	return testsHaproxiesBetween ? flags : [...flags, "-kind=nginx"];
+	return testsHaproxiesBetween || testsNewestHaproxy ? flags : [...flags, "-kind=nginx"];
 }
 
 /** Returns the HAProxy processes whose working directory is `dir` or, after `chroot`, one below it. */

@@ -1,7 +1,7 @@
 import { Backoff } from "../../../lib/async/backoff.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
+import { HaproxyMaster, ignoreNoReply, nodeHaproxyClient, parseSessions } from "../../../lib/haproxy/index.ts";
 import { parseServers } from "../../haproxy/index.ts";
 import type { FollowContext } from "../sources/following.ts";
 import type { RunningProxy } from "../sources/free-ports.ts";
@@ -19,7 +19,7 @@ const retryMs = 250;
  * Closes the requests and connections that are waiting for a peer machine that has stopped responding, in HAProxy's
  * current worker and in the old workers from before a reload. The requests are not retried, because they may already
  * have had an effect. `master` is the socket of HAProxy's master process, which does not reply during a reload, so that
- * part is retried for up to a minute. Error: `HAPROXY_TIMEOUT`.
+ * part is retried for up to a minute. Errors: `HAPROXY_TIMEOUT`, `HAPROXY_ANSWER`.
  */
 export async function closePeerConnections(
 	proxy: RunningProxy,
@@ -57,13 +57,10 @@ async function closeInOldWorkers(master: string, { address, port }: Peer, timeou
 
 	let isConfirmed = true;
 	for (const sendCommand of workers) {
-		// Each stream's entry begins with its ID, such as `0x55d0c8:`.
-		const streams = (await sendCommand("show sess all")).split(/^(?=0x)/m);
-		const peerStreams = streams.filter(
-			(stream) => /^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${address}:${port}`,
-		);
+		const streams = parseSessions(await sendCommand("show sess all"));
+		const peerStreams = streams.filter(({ serverAddress }) => serverAddress === `${address}:${port}`);
 
-		for (const stream of peerStreams) await sendCommand(`shutdown session ${stream.slice(0, stream.indexOf(":"))}`);
+		for (const { pointer } of peerStreams) await sendCommand(`shutdown session ${pointer}`);
 		if (peerStreams.length > 0) isConfirmed = false;
 	}
 	return isConfirmed;

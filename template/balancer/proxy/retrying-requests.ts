@@ -1,4 +1,5 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
+import { parseSessions } from "../../../lib/haproxy/index.ts";
 
 const pollMs = 50;
 /** The balancer at the other end of the mTLS link hands an undelivered request back within this time. */
@@ -17,21 +18,16 @@ export interface UndeliveredRequest {
 	readonly isAcrossLink: boolean;
 }
 
-/** Parses the reply to `show sess all`. */
+/** Parses the reply to `show sess all`. Fails with `HAPROXY_ANSWER`. */
 export function parseUndeliveredRequests(reply: string): readonly UndeliveredRequest[] {
-	return reply.split(/^(?=0x)/m).flatMap((stream) => {
-		const field = (pattern: RegExp) => pattern.exec(stream)?.[1] ?? "";
-
-		// This is the state of the connection to the server. Before the end of the rules, it is INI.
-		const state = field(/^ {2}scb=.* state=(\w+)/m);
-		const isConnecting = /^(?:REQ|QUE|TAR|ASS|CON|CER|RDY)$/.test(state);
+	return parseSessions(reply).flatMap((stream) => {
+		const { serverState } = stream;
+		const isConnecting = /^(?:REQ|QUE|TAR|ASS|CON|CER|RDY)$/.test(serverState);
 		// The status cannot tell this, because it stays 425 after a request was handed back.
-		const isUnanswered = field(/^ {2}txn=.* rsp\.st=(\w+)/m) === "MSG_RPBEFORE";
-		const isAcrossLink = state === "EST" && isUnanswered && field(/^ {2}server=(\S+)/m).includes(".link-");
+		const isAcrossLink = serverState === "EST" && stream.server.includes(".link-") && stream.awaitsResponse;
 		if (!isConnecting && !isAcrossLink) return [];
 
-		const [pointer, serial] = [field(/^(0x\w+):/), field(/ id=(\d+)/)];
-		const [backend, retries] = [field(/^ {2}backend=(\S+)/m), Number(field(/ conn_retries=(\d+)/))];
+		const { pointer, serial, backend, retries } = stream;
 		return { pointer, serial, backend, retries, isAcrossLink };
 	});
 }
@@ -40,7 +36,7 @@ export function parseUndeliveredRequests(reply: string): readonly UndeliveredReq
  * Ends the requests that HAProxy is retrying in these backends, and returns their number. HAProxy applies no rule
  * between two attempts, and does not show a request's address, so any of them may now belong to another route. Waits
  * for the outcome of attempts that are in progress, and spares the requests that arrive meanwhile. Throws the errors of
- * `sendCommand`.
+ * `sendCommand`, and `HAPROXY_ANSWER` if the requests are unknown.
  */
 export async function refuseRetryingRequests(
 	backends: ReadonlySet<string>,

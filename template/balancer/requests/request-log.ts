@@ -4,7 +4,7 @@ import type { BalancerLog, BalancerQuestion, BalancerTurn } from "../../../lib/a
 import { noLeaderText } from "../../../lib/api/matched-texts.ts";
 import { Backoff } from "../../../lib/async/backoff.ts";
 import { type Activity, type Clock, pause, type Random } from "../../../lib/env/index.ts";
-import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { commandRefusedError } from "../../haproxy/index.ts";
@@ -190,7 +190,8 @@ export class RequestLog {
 		return handleTrafficQuestion(query, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
 			(error: unknown) => {
 				// Without `Traffic` in the response, the client reports this balancer's traffic as unknown.
-				log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);
+				const level = errorCode(error) === "HAPROXY_ANSWER" ? "warn" : "debug";
+				log[level](`routes: failed to read the traffic: ${errorMessage(error)}`);
 				return undefined;
 			},
 		);

@@ -40,7 +40,7 @@ interface Sources {
 
 /**
  * Handles this balancer's part of `GET /v1/disco/traffic`. The `counts` view reads HAProxy's current counters, and the
- * other views return the recorded history. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`.
+ * other views return the recorded history. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`, `HAPROXY_ANSWER`.
  */
 export async function handleTrafficQuestion(
 	{ Routes, Services, View, Probe: probeToken, Uploads }: TrafficQuestion,

@@ -124,7 +124,7 @@ export class Worker {
 	}
 
 	#sessions(): string {
-		const own = "0x0: proto=sockpair\n  frontend=GLOBAL (id=0 mode=cli), listener=? (id=0)\n";
+		const own = "0x0: proto=sockpair\n  frontend=GLOBAL (id=0 mode=cli), listener=? (id=0)\n  scb=0x1 state=INI\n";
 		const requests = [...this.streams].map((stream) => {
 			const serial = this.#serials.get(stream) ?? this.#serials.size + 1;
 			this.#serials.set(stream, serial);

@@ -1,0 +1,49 @@
+import { readFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { parseSessions, type Session } from "./sessions.ts";
+
+/** Returns a dump with the Runtime API's own stream, a TCP connection, and an upload that has sent 100,058 bytes. */
+const readDump = (version: string) =>
+	readFileSync(new URL(`recorded-sessions/${version}.txt`, import.meta.url), "utf8");
+
+function readFields(session: Session) {
+	const { isFromClient, backend, server, serverAddress, serverState, retries, status, awaitsResponse } = session;
+	const identity = `${session.pointer} ${session.serial}`;
+	const progress = { serverState, retries, status, awaitsResponse, receivedBytes: session.receivedBytes };
+	return { identity, isFromClient, backend, server, serverAddress, ...progress };
+}
+
+it.each(["2.6", "3.2", "3.4"])("reads the streams of HAProxy %s", (version) => {
+	const streams = parseSessions(readDump(version)).map(readFields);
+	const connected = { identity: expect.stringMatching(/^0x\w+ \d+$/), serverAddress: "127.0.0.1:3000", retries: 0 };
+
+	expect(streams.sort((a, b) => a.receivedBytes - b.receivedBytes)).toMatchObject([
+		{ ...connected, isFromClient: true, backend: "t", status: undefined, awaitsResponse: false, receivedBytes: 2 },
+		{ isFromClient: false, backend: "<NONE>", serverAddress: undefined, status: undefined },
+		{ ...connected, server: "a.link-1", serverState: "EST", status: -1, awaitsResponse: true, receivedBytes: 100_058 },
+	]);
+});
+
+it.each([
+	"id",
+	"frontend",
+	"listener",
+	"backend",
+	"server",
+	"addr",
+	"scb",
+	"state",
+	"conn_retries",
+	"txn",
+	"status",
+	"rsp.st",
+	"in",
+])("fails if the field %s is missing", (field) => {
+	const dump = readDump("3.4").replaceAll(` ${field}=`, " other=");
+	expect(() => parseSessions(dump).map(readFields)).toThrow(expect.objectContaining({ code: "HAPROXY_ANSWER" }));
+});
+
+it("fails for a reply that is not a dump, but not for an empty one", () => {
+	expect(() => parseSessions("Permission denied\n\n")).toThrow(expect.objectContaining({ code: "HAPROXY_ANSWER" }));
+	expect(parseSessions("\n")).toEqual([]);
+});
