@@ -167,6 +167,7 @@ export class SharedPolls {
 		client.timer = this.#deadlines.add(client, waitMs + (random() * waitMs) / jitterDivisor);
 		poll.clients.add(client);
 		exchange.onGone(() => this.#remove(client));
+		exchange.onInputEnd(() => exchange.connection.abandon());
 		return true;
 	}
 

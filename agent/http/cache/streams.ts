@@ -163,6 +163,7 @@ export class SharedStreams {
 		};
 
 		exchange.onGone(() => this.#remove(subscriber));
+		exchange.onInputEnd(() => connection.abandon());
 		this.#openFeed(subscriber, request);
 	}
 

@@ -120,9 +120,9 @@ export interface ApiRequest {
 	readonly watchSet?: WatchSet | undefined;
 	/**
 	 * Returns a signal that is aborted when the client disconnects or the server closes. The signal is created on first
-	 * use.
+	 * use. The end of the client's input aborts it too, unless the work has a short time limit and `endsByItself`.
 	 */
-	readonly signal: () => EndSignal;
+	readonly signal: (options?: { readonly endsByItself: true }) => EndSignal;
 }
 
 /** How long blocking queries wait, and whether `?cached` has an effect. */

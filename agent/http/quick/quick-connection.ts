@@ -87,8 +87,8 @@ export class QuickConnection implements QueuedRequest {
 	#isWaiting = false;
 	/** Whether a large response is still being written. */
 	#isSendingLarge = false;
-	/** Whether the client closed its side while a large response was being written. */
-	#closesAfterResponse = false;
+	/** Whether the client has closed its sending side. The connection then closes after the last response. */
+	hasInputEnded = false;
 	/** Number of the server's periodic timeout checks since data was last received or sent. The server increments it. */
 	idleChecks = 0;
 	/** Whether this connection has received at least one request. This determines which timeout applies. */
@@ -112,8 +112,11 @@ export class QuickConnection implements QueuedRequest {
 
 	/** Whether no request is in progress and nothing is left to send. */
 	get isIdle(): boolean {
-		const hasRequest = this.#exchange !== undefined || this.#isWaiting || this.#isSendingLarge;
-		return !hasRequest && this.#socket.writableLength === 0;
+		return !this.#hasRequest && this.#socket.writableLength === 0;
+	}
+
+	get #hasRequest(): boolean {
+		return this.#exchange !== undefined || this.#isWaiting || this.#isSendingLarge;
 	}
 
 	/** Whether the client must read more before anything else is written. */
@@ -139,6 +142,12 @@ export class QuickConnection implements QueuedRequest {
 		// Flush any response that `holdWrites` has delayed.
 		this.#socket.uncork();
 		this.#socket.destroy();
+	}
+
+	/** Drops the request in progress, and closes the connection once the earlier responses have been sent. */
+	abandon(): void {
+		this.#dropRequest();
+		this.#socket.end();
 	}
 
 	/** Sends `text` and closes the connection. */
@@ -219,10 +228,10 @@ export class QuickConnection implements QueuedRequest {
 		this.#afterResponse();
 	}
 
-	/** Closes our side if the client has closed its side, and continues with the next request if one has arrived. */
+	/** Continues with the next request if one has arrived, and closes our side if no more can arrive. */
 	#afterResponse(): void {
-		if (this.#closesAfterResponse) this.#socket.end();
 		if (this.#pending !== undefined) this.#continueWithPending();
+		else if (this.hasInputEnded && !this.#hasRequest) this.#socket.end();
 	}
 
 	readonly #onData = (chunk: Buffer): void => {
@@ -231,14 +240,11 @@ export class QuickConnection implements QueuedRequest {
 		else this.#handleOrQueue(chunk);
 	};
 
-	/**
-	 * Called when the client has closed its side. Drops the request in progress and closes our side too, but lets a large
-	 * response finish first.
-	 */
+	/** Called when the client has closed its sending side. Its requests still get their responses, but stop waiting. */
 	readonly #onEnd = (): void => {
-		this.#dropRequest();
-		if (this.#isSendingLarge) this.#closesAfterResponse = true;
-		else this.#socket.end();
+		this.hasInputEnded = true;
+		if (this.#exchange === undefined) this.#afterResponse();
+		else this.#exchange.endInput();
 	};
 
 	readonly #onDrain = (): void => {
@@ -318,7 +324,7 @@ export class QuickConnection implements QueuedRequest {
 		this.#isWaiting = true;
 		this.#deps.afterCooldown(() => {
 			this.#isWaiting = false;
-			this.#continueWithPending();
+			this.#afterResponse();
 		});
 	}
 
@@ -374,6 +380,7 @@ export class QuickConnection implements QueuedRequest {
 		if (this.#deps.tryHandle(request, exchange, this.#onError)) {
 			this.hasReceivedRequest = true;
 			this.#previousHead = request.head;
+			if (this.hasInputEnded) exchange.endInput();
 			return;
 		}
 
@@ -395,8 +402,13 @@ export class QuickConnection implements QueuedRequest {
 		socket.off("close", this.#onClose);
 
 		socket.pause();
-		socket.unshift(chunk);
+		if (!this.hasInputEnded) socket.unshift(chunk);
 		this.#deps.handOver(this, socket);
+
+		// A stream takes no data back after its end, so repeat both events for node:http.
+		if (!this.hasInputEnded) return;
+		socket.emit("data", chunk);
+		socket.emit("end");
 	}
 }
 
@@ -420,6 +432,7 @@ export class QuickExchange extends ParsedExchange {
 	pendingCacheEntry: PendingCacheEntry | undefined;
 	/** Called when the response is sent or the client disconnects. */
 	onEnd: (() => void) | undefined;
+	#onInputEnd: (() => void) | undefined;
 
 	constructor(request: QuickRequest, connection: QuickConnection, rawRequest: string | undefined) {
 		super(request);
@@ -455,6 +468,20 @@ export class QuickExchange extends ParsedExchange {
 		this.send(head, body);
 	}
 
+	get hasInputEnded(): boolean {
+		return this.connection.hasInputEnded;
+	}
+
+	onInputEnd(listener: (() => void) | undefined): void {
+		this.#onInputEnd = listener;
+	}
+
+	/** Ends the request's wait. Other clients must not get a response that was cut short. */
+	endInput(): void {
+		this.preventCaching();
+		this.#onInputEnd?.();
+	}
+
 	/** Sends a response whose head has already been formatted with `formatHead`. */
 	send(head: string, body: EncodedBody | undefined): void {
 		this.onEnd?.();
@@ -462,7 +489,7 @@ export class QuickExchange extends ParsedExchange {
 	}
 
 	override markGone(): void {
-		// This can be called twice: when the client closes its side, and when the connection closes.
+		// This can be called twice: when the request is abandoned, and when the connection closes.
 		if (this.isGone) return;
 		super.markGone();
 		this.onEnd?.();

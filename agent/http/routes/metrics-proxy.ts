@@ -70,7 +70,7 @@ async function forward(
 ): Promise<Reply> {
 	const disconnected = new AbortController();
 	const timeout = createTimeoutSignal(disconnected.signal, timeoutMs);
-	request.signal().addEventListener("abort", () => disconnected.abort());
+	request.signal({ endsByItself: true }).addEventListener("abort", () => disconnected.abort());
 
 	try {
 		const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -309,10 +309,11 @@ class HandlerRequest implements ApiRequest {
 		return this.#exchange.bodyStream;
 	}
 
-	signal(): EndSignal {
+	signal(options?: { readonly endsByItself: true }): EndSignal {
 		const { openRequests, context } = this.#dispatcher;
 		// Only requests that wait need a signal, so this is also the place to record that the client watches something.
-		return openRequests.getSignal(this.#exchange, () => recordWatch(this.#route.path, this, context));
+		const onStart = () => recordWatch(this.#route.path, this, context);
+		return openRequests.getSignal(this.#exchange, onStart, options?.endsByItself);
 	}
 
 	connectionAddress(): string {

@@ -3,15 +3,16 @@ import type { Exchange } from "../wire/exchange.ts";
 
 /**
  * Tracks the requests that are waiting, for example in a blocking query, and gives each an abort signal. The signal is
- * aborted when the client disconnects or the server closes.
+ * aborted when the client disconnects or closes its sending side, or when the server closes.
  */
 export interface OpenRequests {
 	/**
 	 * Returns the request's signal, which is aborted by `abortAll`, or when the connection closes before the response has
 	 * been sent. The first call for a request creates the signal and calls `onStart`. If `onStart` returns a function,
-	 * that function is called when the request completes.
+	 * that function is called when the request completes. The end of the client's input aborts the signal too, unless
+	 * `endsByItself` is set.
 	 */
-	getSignal(exchange: Exchange, onStart?: () => (() => void) | undefined): EndSignal;
+	getSignal(exchange: Exchange, onStart?: () => (() => void) | undefined, endsByItself?: boolean): EndSignal;
 	/**
 	 * Returns whether `getSignal` has been called for the request. If so, it has probably been waiting, and may have been
 	 * woken together with many others.
@@ -28,15 +29,17 @@ export function createOpenRequests(): OpenRequests {
 	let isClosing = false;
 
 	return {
-		getSignal(exchange, onStart) {
+		getSignal(exchange, onStart, endsByItself = false) {
 			const existing = signals.get(exchange);
 			if (existing !== undefined) return existing;
 
 			const signal = new RequestSignal();
 			signals.set(exchange, signal);
 			signal.onDone = onStart?.();
-			exchange.onGone(() => signal.abort());
-			if (isClosing || exchange.isGone) signal.abort();
+			const abort = () => signal.abort();
+			exchange.onGone(abort);
+			if (!endsByItself) exchange.onInputEnd?.(abort);
+			if (isClosing || exchange.isGone || (!endsByItself && exchange.hasInputEnded)) signal.abort();
 			return signal;
 		},
 
@@ -48,6 +51,7 @@ export function createOpenRequests(): OpenRequests {
 
 			signals.delete(exchange);
 			exchange.onGone(undefined);
+			exchange.onInputEnd?.(undefined);
 			signal.onDone?.();
 		},
 

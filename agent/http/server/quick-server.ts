@@ -46,6 +46,8 @@ export function attachQuickConnections(
 	);
 
 	server.on(readyEvent, (socket: Socket) => {
+		// An HTTPS server does not allow this by itself. It is set after the handshake, which a client may also abandon.
+		socket.allowHalfOpen = true;
 		if (wasReset(socket)) socket.destroy();
 		else connections.add(socket);
 	});

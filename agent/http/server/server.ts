@@ -200,6 +200,8 @@ function createNodeServer(
 	const server =
 		tls === undefined ? createServer(nodeOptions, listener) : createSecureServer(nodeOptions, tls, listener, logger);
 	server.maxConnections = connectionsMax;
+	// Without this undocumented property, Node closes the connection at the end of its input, before the response.
+	Object.assign(server, { httpAllowHalfOpen: true });
 	// Remove the limit on the number of headers. Node would silently drop the excess ones, possibly including those that
 	// identify the sender. Their total size is limited anyway.
 	server.maxHeadersCount = 0;

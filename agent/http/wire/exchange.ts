@@ -37,6 +37,13 @@ export interface Exchange {
 	 */
 	onGone(listener: (() => void) | undefined): void;
 	/**
+	 * Whether the client has closed its sending side. It has then either left, or is only waiting for the response, as
+	 * socat does. Only a write to the connection would show which.
+	 */
+	readonly hasInputEnded?: boolean;
+	/** Like `onGone`, for the moment at which `hasInputEnded` becomes true. A request that waits must then end. */
+	onInputEnd?(listener: (() => void) | undefined): void;
+	/**
 	 * Sends a complete response. `headers` alternates names and values, and includes `Content-Length`. Does nothing if
 	 * the client has disconnected.
 	 */
@@ -50,6 +57,18 @@ export interface Exchange {
 
 /** Idle time after which TCP keep-alive checks whether the client of a stream is still there. */
 export const keepAliveMs = 60_000;
+
+/** The listeners for the end of each connection's input. Pipelined requests share one listener on the socket. */
+const inputEndListeners = new WeakMap<Socket, Map<Exchange, () => void>>();
+
+function trackInputEnd(socket: Socket): Map<Exchange, () => void> {
+	const listeners = new Map<Exchange, () => void>();
+	inputEndListeners.set(socket, listeners);
+	socket.once("end", () => {
+		for (const listener of listeners.values()) listener();
+	});
+	return listeners;
+}
 
 /** An exchange through node:http. */
 export class NodeExchange implements Exchange {
@@ -101,6 +120,16 @@ export class NodeExchange implements Exchange {
 		if (this.#onGone !== undefined) this.#response.off("close", this.#onGone);
 		this.#onGone = listener;
 		if (listener !== undefined) this.#response.once("close", listener);
+	}
+
+	get hasInputEnded(): boolean {
+		return this.#socket.readableEnded;
+	}
+
+	onInputEnd(listener: (() => void) | undefined): void {
+		const listeners = inputEndListeners.get(this.#socket);
+		if (listener === undefined) listeners?.delete(this);
+		else (listeners ?? trackInputEnd(this.#socket)).set(this, listener);
 	}
 
 	respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void {

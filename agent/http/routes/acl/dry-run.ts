@@ -95,7 +95,7 @@ export async function dryRunRequest(
 		caller: { accessorId: caller.accessorId, permissions: recorder },
 		authorizer: recorder,
 		readLimits: request.readLimits,
-		signal: () => request.signal(),
+		signal: (options) => request.signal(options),
 	};
 
 	const dryContext: Context = {

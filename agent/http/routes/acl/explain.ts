@@ -75,7 +75,7 @@ async function explain(
 	const forwardToServer = explainsHttpRequest ? explainAtServer(context.endpoints) : undefined;
 	if (forwardToServer !== undefined && needsServer(toExplainedRequest(body), routes)) {
 		const forwarded = { node: context.config.nodeName, token: request.token, body: bodyText(jsonBody(request)) };
-		return json(JSON.parse(await forwardToServer(forwarded, request.signal())));
+		return json(JSON.parse(await forwardToServer(forwarded, request.signal({ endsByItself: true }))));
 	}
 
 	const accessorId = body.AccessorID || undefined;
