@@ -17,7 +17,8 @@ RUN npm pkg delete $(printf 'devDependencies.%s ' @arethetypeswrong/cli @biomejs
 	&& npm ci --ignore-scripts
 # .dockerignore lists the sources.
 COPY . .
-RUN node scripts/build.mjs disco disco-registrator disco-template disco-env disco-start ui compiled && chmod -R a+rX examples images \
+# GOMEMLIMIT makes esbuild collect its garbage in time for a server with 1 GB.
+RUN GOMEMLIMIT=300MiB node scripts/build.mjs disco disco-registrator disco-template disco-env disco-start ui compiled && chmod -R a+rX examples images \
 	&& { [ ! -e /usr/local/LICENSE ] || cp /usr/local/LICENSE LICENSE.node; }
 
 FROM node AS programs
