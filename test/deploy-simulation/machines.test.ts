@@ -242,7 +242,7 @@ async function followAdvice(world: World): Promise<void> {
 	const hasSetting = container?.description.Env.includes("SETTING=new");
 	const version = hasSetting ? withSetting : good(container?.image.version ?? 0);
 
-	for (const { Advice } of readStatus(world).problems) {
+	for (const { Advice = "" } of readStatus(world).problems) {
 		const [, command, flags = "", node = "", services = ""] =
 			/disco (deploy|rollback) (.*)-H ssh:\/\/(\w+) ([\w ]+)/.exec(Advice) ?? [];
 		const options = { isRollback: command === "rollback", build: flags.includes("-build") };

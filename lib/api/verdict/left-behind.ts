@@ -1,4 +1,4 @@
-/** Finds the containers that a project's deployments have not reached. The status and `disco deploy` share this rule. */
+/** Finds the containers that a project's deployments have not reached, for the status and `disco deploy`. */
 import { type Coverage, isLeftBehind, type ProjectCoverage } from "../../catalog/coverage.ts";
 import type { ComposeContainer, Tool } from "../consumers.ts";
 

@@ -46,6 +46,22 @@ test("a balancer's routes reveal no other services and nodes", async () => {
 	});
 });
 
+test("a registrator's containers are shown only for projects whose deployments the token may read", async () => {
+	const { endpoints, store } = await startServer();
+	const Tools = [{ Name: "disco-registrator", Containers: [{ Project: "shop" }, { Project: "secret" }] }];
+	await endpoints.consumers.report("n1", JSON.stringify({ Tools }), write);
+
+	const rules = 'agent "n1" { policy = "read" } key_prefix "disco/routes/state/deploy/shop/" { policy = "read" }';
+	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
+	const { tools } = consumerRules;
+	if (!("redact" in tools) || tools.redact === undefined) throw new Error("the rule shows a part of the answer");
+
+	const shown = await tools.redact(by, await endpoints.consumers.tools(read), read);
+	expect(shown).toMatchObject({ value: [{ Containers: [{ Project: "shop" }] }] });
+	expect(shown).not.toMatchObject({ filteredByAcls: true });
+});
+
 test("the token of a machine sees the state of all tools, but nothing about their files", async () => {
 	const { endpoints } = await startServer();
 	const Files = [{ Name: "secret", State: "failed", Diff: "secret", Uses: [{ Kind: "key", Name: "secret" }] }];
