@@ -121,6 +121,8 @@ export interface ComposeContainer {
 	readonly Service: string;
 	/** The first 12 digits of its image's ID. */
 	readonly Image: string;
+	/** The first 4 digits of Compose's hash of its settings. The whole hash would allow guessing their secrets. */
+	readonly Settings: string;
 	/** When it was created, by its machine's clock, in milliseconds since the Unix epoch. */
 	readonly CreatedMs: number;
 }

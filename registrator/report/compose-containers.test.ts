@@ -11,6 +11,7 @@ it("lists the running containers that Compose has started for a service, even wi
 		const Labels = {
 			"com.docker.compose.project": "shop",
 			"com.docker.compose.service": "worker",
+			"com.docker.compose.config-hash": "cd".repeat(32),
 			...(oneOff && { "com.docker.compose.oneoff": oneOff }),
 		};
 		const origin = { Image: `sha256:${"ab".repeat(32)}`, Created: "1970-01-01T00:00:05.123456789Z" };
@@ -19,6 +20,6 @@ it("lists the running containers that Compose has started for a service, even wi
 
 	const running = ["worker", "task", "from-image"].map((id) => ({ id, name: id, phase: "up" as const }));
 	expect(containers.list([...running, { id: "failed", name: "failed", phase: "kept" }])).toEqual([
-		{ Name: "worker", Project: "shop", Service: "worker", Image: "abababababab", CreatedMs: 5_123 },
+		{ Name: "worker", Project: "shop", Service: "worker", Image: "abababababab", Settings: "cdcd", CreatedMs: 5_123 },
 	]);
 });

@@ -29,14 +29,14 @@ export class ComposeContainers {
 	}
 
 	#record(container: Container): void {
-		const [Project, Service, oneOff] = ["project", "service", "oneoff"].map(
+		const [Project, Service, oneOff, hash = ""] = ["project", "service", "oneoff", "config-hash"].map(
 			(name) => container.labels[`com.docker.compose.${name}`],
 		);
 		// A container inherits the first two labels from an image that Compose has built.
 		if (!Project || !Service || oneOff !== "False") return;
 
 		const { imageId, createdAtMs } = origin(container);
-		const facts = { Image: shortImageId(imageId), CreatedMs: Math.floor(createdAtMs) };
+		const facts = { Image: shortImageId(imageId), Settings: hash.slice(0, 4), CreatedMs: Math.floor(createdAtMs) };
 		this.#byId.set(container.id, { Name: container.name, Project, Service, ...facts });
 	}
 }

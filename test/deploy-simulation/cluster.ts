@@ -225,6 +225,7 @@ export class ClusterModel {
 				...{ Name: container.name, Node: docker.node, Service: serviceOf(container) },
 				Project: container.description.Labels["com.docker.compose.project"] as string,
 				Image: shortImageId(container.image.Id),
+				Settings: container.description.Labels["com.docker.compose.config-hash"] as string,
 				CreatedMs: container.createdMs,
 			}));
 

@@ -163,6 +163,19 @@ const complete: Readonly<Record<string, Scenario>> = {
 			await world.composeUp(withSetting, ["m3"]);
 		},
 	},
+	"m3 gets a setting first, with plain Compose": {
+		async run(world) {
+			await world.composeUp(withSetting, ["m3"]);
+			await world.deploy(withSetting, on("m1", "m2"));
+		},
+	},
+	"the setting that m3 missed is reverted": {
+		run: (world) =>
+			withoutM3(world, async () => {
+				await world.deploy(withSetting, on("m1", "m2"));
+				await world.deploy(good(1), on("m1", "m2"));
+			}),
+	},
 	"m3 is added with plain Compose": {
 		nodes: ["m1", "m2"],
 		async run(world) {

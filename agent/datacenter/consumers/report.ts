@@ -111,7 +111,7 @@ const changeBody = objectOf(
 );
 
 const containerBody = objectOf(
-	{ Name: text, Project: text, Service: text, Image: text, CreatedMs: integer },
+	{ Name: text, Project: text, Service: text, Image: text, Settings: text, CreatedMs: integer },
 	{ ignoreUnknown: true },
 );
 
@@ -294,6 +294,7 @@ function toComposeContainer(input: ReturnType<typeof containerBody>): ComposeCon
 		Project: truncateText(input.Project),
 		Service: truncateText(input.Service),
 		Image: truncateText(input.Image),
+		Settings: truncateText(input.Settings),
 		CreatedMs: input.CreatedMs ?? 0,
 	};
 }

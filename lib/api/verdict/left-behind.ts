@@ -25,9 +25,14 @@ export function findLeftBehind(
 		const own = containers.filter(({ Service }) => Service === service);
 		const coverage = withRunningImages(recorded, own);
 
-		return own
-			.filter((container) => isLeftBehind(coverage, container.Node, container))
-			.filter(({ Node }) => !servesOtherSite(Node, coverage, containers, routes));
+		// An older container can have the current settings, for example after a change was reverted.
+		const settings = own.flatMap(({ Node, Settings }) => (coverage.Nodes.includes(Node) && Settings) || []);
+		const isOutdated = (container: PlacedContainer) => {
+			const SettingsSinceMs = settings.includes(container.Settings) ? 0 : coverage.SettingsSinceMs;
+			return isLeftBehind({ ...coverage, SettingsSinceMs }, container.Node, container);
+		};
+
+		return own.filter(isOutdated).filter(({ Node }) => !servesOtherSite(Node, coverage, containers, routes));
 	});
 }
 

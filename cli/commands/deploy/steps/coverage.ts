@@ -123,7 +123,7 @@ async function guessContainers(
 			if (image === undefined && !sharesRoute) continue;
 
 			const container = { Name: `${project.name}-${service.name}-1`, Image: shortImageId(image ?? ""), CreatedMs: 0 };
-			guessed.push({ ...container, Project: project.name, Service: service.name, Node: node });
+			guessed.push({ ...container, Settings: "", Project: project.name, Service: service.name, Node: node });
 		}
 	}
 	return guessed;

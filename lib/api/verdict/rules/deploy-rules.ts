@@ -77,7 +77,7 @@ function adviseCatchUp(services: ProjectCoverage, containers: readonly PlacedCon
 		const names = [...new Set(group.map(({ service }) => shellWord(service)))].sort();
 		return `${command} ${names.join(" ")}`;
 	});
-	return `with the files of the version that the other machines run, run ${commands.join(" && ")}`;
+	return `run ${commands.join(" && ")}; use the files of the version that the other machines run`;
 }
 
 function formatCommand(coverage: Coverage, { Project, Node, Image }: PlacedContainer): string {
