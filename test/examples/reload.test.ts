@@ -36,7 +36,7 @@ async function prepare(shell: string) {
 		pids.push(pid);
 		return pid;
 	}
-	return { cwd, reload };
+	return { cwd, bin, reload };
 }
 
 test.each(["dash", "BusyBox"])("with %s, a reload ends the previous HAProxy", async (shell) => {
@@ -47,6 +47,17 @@ test.each(["dash", "BusyBox"])("with %s, a reload ends the previous HAProxy", as
 
 	await eventually("the end of the first HAProxy", () => !isAlive(first));
 	expect(isAlive(second)).toBe(true);
+});
+
+test("a reload succeeds if the previous HAProxy ends while the new one starts", async () => {
+	const { bin, reload } = await prepare("dash");
+	const first = await reload();
+
+	const endFirst = `kill -9 ${first}; while [ -d /proc/${first} ]; do sleep 0.1; done`;
+	rmSync(join(bin, "haproxy"));
+	writeFileSync(join(bin, "haproxy"), `#!/bin/sh\n${endFirst}\nexec ${findProgram("haproxy")} "$@"\n`, { mode: 0o755 });
+
+	expect(isAlive(await reload())).toBe(true);
 });
 
 test("another program with the saved process ID gets no signal", async () => {
