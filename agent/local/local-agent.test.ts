@@ -413,6 +413,44 @@ describe("local agent", () => {
 		expect(await describeCatalog(real)).toEqual({ "": ["serfHealth=passing"], s: ["80"] });
 	});
 
+	it.each([
+		["stored", undefined],
+		["the disk is full", new Error("the disk is full")],
+	])("publishes a registration while it is being saved, and responds only afterwards: %s", async (outcome, error) => {
+		let finishSaving = () => {};
+		const saveService = () =>
+			new Promise<void>((resolve, reject) => {
+				finishSaving = () => (error === undefined ? resolve() : reject(error));
+			});
+		const agent = await start({ store: { ...memoryStore, saveService } });
+		// Let the first comparison pass, which would also publish the service.
+		await clock.advanceAsync(1);
+
+		let response = "none";
+		void register(agent, service("s"), [], api)
+			.then(() => "stored")
+			.catch(({ message }) => message)
+			.then((text) => (response = text));
+		await clock.advanceAsync(10_000);
+		expect([(await describeCatalog(endpoints))["s"], response]).toEqual([["80"], "none"]);
+
+		finishSaving();
+		await settle();
+		expect(response).toBe(outcome);
+	});
+
+	it("removes a registration from the catalog that a crash has kept from the disk", async () => {
+		const first = await start({ store: { ...memoryStore, saveService: () => new Promise(() => {}) } });
+		void register(first, service("s"), [], api);
+		await settle();
+		expect(await describeCatalog(endpoints)).toHaveProperty("s");
+		first.close();
+
+		await start();
+		await clock.advanceAsync(1);
+		expect(await describeCatalog(endpoints)).not.toHaveProperty("s");
+	});
+
 	it("keeps acknowledged registrations after a crash, and the state of a TTL check until it expires", async () => {
 		const disk = new FakeDisk();
 		const store = createDiskStore(disk, "/data");

@@ -29,7 +29,8 @@ export type Registrations = Pick<
 
 /**
  * Registers and deregisters services and checks. Each function changes the state in memory first, then on disk, then in
- * the catalog. If a crash interrupts a change before it reaches the disk, that change was never acknowledged.
+ * the catalog. A service is saved and published at the same time, so that it gets requests sooner. If a crash
+ * interrupts a change before it reaches the disk, that change was never acknowledged.
  */
 export function createRegistrations({ table, store, health, sync }: RegistrationDependencies): Registrations {
 	/**
@@ -60,15 +61,12 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		for (const check of addedChecks) health.add(check, { restored: false });
 		health.serviceChanged(content.id);
 
-		if (source === "api") {
-			const changed = [...updatedChecks.filter(({ current }) => !addedIds.has(current.checkId)), ...addedChecks];
-			await Promise.all([
-				store.saveService(service),
-				...replacedIds.map(removeCheckFiles),
-				...changed.map(store.saveCheck),
-			]);
-		}
-		await publish([content.id]);
+		const changed = [...updatedChecks.filter(({ current }) => !addedIds.has(current.checkId)), ...addedChecks];
+		const saves =
+			source === "api"
+				? [store.saveService(service), ...replacedIds.map(removeCheckFiles), ...changed.map(store.saveCheck)]
+				: [];
+		await Promise.all([...saves, publish([content.id])]);
 	};
 
 	const registerCheck: LocalAgent["registerCheck"] = async (plan, { token, source = "api" }) => {
