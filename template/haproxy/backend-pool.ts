@@ -25,7 +25,7 @@ interface Options extends Omit<FollowSettings, "dependency" | "onError"> {
 	readonly allowsHostNames: boolean;
 	/** Whether an empty first result is held back if the backend has servers. That delays the whole file. */
 	readonly holdsFirstResult: boolean;
-	readonly onChange: (backend: PublishedBackend) => void;
+	readonly onChange: (backend: PublishedBackend) => Promise<unknown>;
 }
 
 /**

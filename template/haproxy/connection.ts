@@ -113,16 +113,23 @@ export class Connection {
 	follow(version: FileVersion): void {
 		this.loaded = version;
 		for (const name of this.#goals.keys()) if (!version.backends.get(name)?.goal) this.#goals.delete(name);
-		for (const backend of version.backends.values()) this.backendChanged(backend);
+		for (const backend of version.backends.values()) this.#setGoal(backend);
 	}
 
-	backendChanged(backend: PublishedBackend): void {
+	/** Sends a backend's new servers. Resolves when that has succeeded or failed, or at once if HAProxy is silent. */
+	async update(backend: PublishedBackend): Promise<void> {
+		if (this.#setGoal(backend) && this.replies) await this.target.sync();
+	}
+
+	/** Returns whether this HAProxy has the backend, and its goal is new. */
+	#setGoal(backend: PublishedBackend): boolean {
 		const { goal, spec } = backend;
 		const isLoaded = this.loaded?.backends.get(spec.name) === backend;
-		if (!isLoaded || goal === undefined || goal === this.#goals.get(spec.name)) return;
+		if (!isLoaded || goal === undefined || goal === this.#goals.get(spec.name)) return false;
 
 		this.#goals.set(spec.name, goal);
 		this.target.wake(spec.name);
+		return true;
 	}
 
 	status(): SocketStatus {

@@ -14,12 +14,12 @@ import { createModel } from "./testing/runtime-model.ts";
 
 /** Serves a model of HAProxy with the empty backend `web`. */
 async function startModel(path: string) {
-	const model = createModel("3.2.0");
+	const model = Object.assign(createModel("3.2.0"), { isHanging: false });
 	model.backends.set("web", []);
 
 	const server = createServer((socket) => {
 		createInterface(socket)
-			.on("line", (line) => socket.write(`${line.startsWith("prompt") ? "\n" : model.ask(line)}> `))
+			.on("line", (line) => model.isHanging || socket.write(`${line.startsWith("prompt") ? "\n" : model.ask(line)}> `))
 			.on("error", () => socket.destroy());
 	}).listen(path);
 	await once(server, "listening");
@@ -78,6 +78,24 @@ it("serves no instance that its labels or the default set protect", async () => 
 
 	await direct.kv.put(defaultSetKey, "AUTH=staff");
 	await expect.poll(ports).toEqual([1]);
+});
+
+it.each([
+	["after HAProxy has it", false, [1, 2, 4]],
+	["even if HAProxy hangs", true, [1, 2]],
+])("gives the template a new server %s", async (_, isHanging, expected) => {
+	const { createDriver, register, model, ports } = await prepare();
+	const driver = createDriver();
+	await driver.settled(60_000);
+	const { signal } = new AbortController();
+	const backend = await driver.read("web", "web", signal);
+
+	model.isHanging = isHanging;
+	const portsForTemplate = backend.waiters
+		.until(() => backend.lines?.includes(":4") === true, 60_000, signal)
+		.then(ports);
+	await register("web", 4);
+	expect(await portsForTemplate).toEqual(expected);
 });
 
 it("serves no instance with a route if the token may not read the default set", async () => {

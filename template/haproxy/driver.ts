@@ -101,9 +101,9 @@ export class Driver {
 			allowsHostNames: !hasBlock,
 			holdsFirstResult: hasBlock && !once && !passive,
 			onChange: (backend) => {
-				for (const connection of this.#connections) connection.backendChanged(backend);
 				this.#rejectedText = undefined;
 				this.#scheduleRewrite();
+				return Promise.all(this.#connections.map((connection) => connection.update(backend)));
 			},
 		});
 

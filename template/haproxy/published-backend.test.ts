@@ -25,7 +25,7 @@ describe.each(["dynamic", "slots"] as const)("a rollback of a backend in the for
 				allowsHostNames: false,
 				clock: new FakeClock(),
 				nextGeneration: () => 1,
-				onChange() {},
+				async onChange() {},
 			},
 		);
 		backend.adopt([]);

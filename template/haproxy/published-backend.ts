@@ -22,7 +22,8 @@ interface Options {
 	readonly clock: Clock;
 	/** Returns a higher number each time. Backends share it, because one can replace another in a running HAProxy. */
 	readonly nextGeneration: () => number;
-	readonly onChange: (backend: PublishedBackend) => void;
+	/** Passes a change on to the running HAProxy. Resolves when that has succeeded or failed. */
+	readonly onChange: (backend: PublishedBackend) => Promise<unknown>;
 }
 
 /** A change to a service that every HAProxy has applied. */
@@ -45,7 +46,7 @@ export interface AppliedChange {
 export class PublishedBackend {
 	readonly spec: BackendSpec;
 	readonly feed: ServiceFeed;
-	/** Wakes up after each change. */
+	/** Wakes up after each change, once HAProxy has replied to it. */
 	readonly waiters: Waiters;
 	/** Undefined until the service's instances are known. */
 	goal: BackendGoal | undefined;
@@ -121,8 +122,8 @@ export class PublishedBackend {
 		this.#pending = { since, receivedMs: clock.monotonicMs() };
 		this.#appliedBy.clear();
 
-		onChange(this);
-		this.waiters.wake();
+		// HAProxy gets the change first, because rendering the file would delay each of its commands.
+		void onChange(this).then(this.waiters.wake);
 	};
 
 	/**
