@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { delimiter } from "node:path";
-import * as tls from "node:tls";
+import { rootCertificates } from "node:tls";
 import { certificateBlocks, filesBelow, readPemText } from "./pem.ts";
 
 /** The locations where a system keeps its trusted CAs. */
@@ -49,7 +49,7 @@ export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): r
 	const hasBothOverrides = Boolean(file && dirs);
 	const builtIn = hasBothOverrides
 		? []
-		: [...(bundle === undefined ? tls.rootCertificates : []), ...readOsCertificateStore()];
+		: [...(bundle === undefined ? rootCertificates : []), ...readOsCertificateStore()];
 	const blocks = [...texts, ...builtIn].flatMap(certificateBlocks);
 	// Remove duplicates, because most CAs are both in the bundle and in a directory.
 	return [...new Map(blocks.map((block) => [block.replace(/\s/g, ""), block])).values()];
@@ -57,6 +57,7 @@ export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): r
 
 /** Returns the CAs that macOS and Windows keep in their certificate stores. Node can read them since 22.15. */
 function readOsCertificateStore(): readonly string[] {
+	const tls = process.getBuiltinModule("node:tls");
 	const { getCACertificates } = tls as { readonly getCACertificates?: (type: "system") => readonly string[] };
 	return process.platform === "linux" ? [] : (getCACertificates?.("system") ?? []);
 }
