@@ -116,6 +116,9 @@ FROM together AS edge
 # `disco-edge tools` installs these together with the programs.
 COPY --from=build /src/examples /opt/examples
 COPY --from=build /src/LICENSE* /opt/
+# V8 uses a code cache only with the flags that it was written with. These are those of ENTRYPOINT and images/child.ts.
+RUN node --no-maglev /opt/disco/disco.compile.js disco-start disco-template \
+	&& node --no-maglev --optimize-for-size /opt/disco/disco.compile.js disco
 # `docker exec disco disco ...` finds its token in this directory. More malloc arenas would only cost memory.
 ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data

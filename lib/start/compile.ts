@@ -3,8 +3,8 @@
  * `node dist/disco.compile.js [PROGRAM ...]`. V8 compiles a function only when it is called, so this script runs each
  * program with sample arguments against a fake agent.
  *
- * V8 can use the stored code only in the Node version that stored it, so run this with the Node that will run the
- * programs. It does nothing if the stored code is already usable.
+ * V8 can use the stored code only in the Node version that stored it, and with the same flags, so run this as the
+ * programs will run. It does nothing if the stored code is already usable.
  */
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -109,7 +109,7 @@ async function storeAll(requested: readonly string[]): Promise<void> {
  */
 function runOnce(args: readonly string[], dir: string): Promise<void> {
 	const env = { PATH: process.env["PATH"], HOME: dir };
-	const child = spawn(process.execPath, [__filename, "--run", ...args], {
+	const child = spawn(process.execPath, [...process.execArgv, __filename, "--run", ...args], {
 		cwd: dir,
 		env,
 		stdio: "ignore",

@@ -41,6 +41,14 @@ it("gives distant addresses more time in a program that uses the network", ({ on
 });
 
 it.each([
+	[["--max-old-space-size=900"], "a.compiled"],
+	[["--v8-pool-size=1", "--no-maglev"], "a--no-maglev.compiled"],
+	[["--optimize-for-size", "--no-maglev"], "a--no-maglev--optimize-for-size.compiled"],
+])("keeps the functions for the options %j in %s", (options, name) => {
+	expect(compiledFileName("a.js", options)).toBe(name);
+});
+
+it.each([
 	["the stored functions", (stored: Buffer) => stored, false],
 	["a part of them", (stored: Buffer) => stored.subarray(0, -8), undefined],
 	[

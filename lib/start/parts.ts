@@ -20,8 +20,14 @@ type Part = (
 	url: string,
 ) => void;
 
-/** Returns the name of the file, next to a part, that holds its compiled functions. */
-export const compiledFileName = (part: string) => part.replace(/\.js$/, ".compiled");
+/** The flags with which our images start Node, and which make V8 reject functions that were compiled without them. */
+const compilerFlags = ["--no-maglev", "--optimize-for-size"];
+
+/** Returns the name of the file, next to a part, that holds its compiled functions for these options of Node. */
+export function compiledFileName(part: string, nodeOptions: readonly string[] = process.execArgv): string {
+	const flags = compilerFlags.filter((flag) => nodeOptions.includes(flag));
+	return part.replace(/\.js$/, `${flags.join("")}.compiled`);
+}
 
 /**
  * Runs a built program: the part `main` and the other parts that it loads from `dir`. It replaces Node's module loader

@@ -32,9 +32,11 @@ export function prepareSampleRuns(
 		"disco-template": [
 			["-once", "-consul-addr", address, "-template", `${source}:${join(dir, "a")}`],
 			["-once", ...vault, "-template", `${secrets}:${join(dir, "b")}`],
+			["balancer", "-h"],
 		],
 		"disco-env": [["-once", "-consul-addr", address, "-prefix", "a", "true"]],
 		"disco-registrator": [["-h"]],
+		"disco-start": [["edge", "-h"]],
 	};
 }
 

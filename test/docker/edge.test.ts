@@ -84,6 +84,21 @@ it("disco-edge serves a route with HTTPS, and exposes nothing else", async () =>
 	expect(await machine.logs()).not.toContain("DeprecationWarning");
 }, 180_000);
 
+it("starts each of its programs from V8's code cache", async () => {
+	const lines = (await machine.docker("top", "disco", "-eo", "pid,args")).split("\n");
+	const commands = lines.flatMap((line) => {
+		const [, flags, program] = /node (--.*) (\/opt\/disco\/\S+\.js)/.exec(line) ?? [];
+		return flags === undefined ? [] : [{ flags: flags.split(" "), program }];
+	});
+	expect(commands).toHaveLength(3);
+
+	for (const { flags, program } of commands) {
+		const script = `require("${program}").run((_, part) => process.exit(part.cachedDataRejected === false ? 0 : 1))`;
+		const { exitCode } = await outcome("docker", ["exec", "-u", "disco", "disco", "node", ...flags, "-e", script]);
+		expect(exitCode, program).toBe(0);
+	}
+});
+
 it("follows containers that exchange their addresses while the agent hangs, and is unhealthy meanwhile", async () => {
 	const agent = await pidOf(agentProcess);
 	process.kill(agent, "SIGSTOP");
