@@ -2,7 +2,7 @@
  * Measures the CPU time of idle machines with disco-edge and with Traefik. Each machine is a private Docker engine, and
  * all run at the same time. Needs root and `npm run tools`.
  *
- *   npm run bench -- idle [ten] [many] [cluster]
+ *   npm run bench -- idle [ten] [visited] [many] [cluster]
  *
  * BENCH_SECONDS sets the duration.
  */
@@ -22,6 +22,7 @@ import { type ProcessSample, processTrees, pssMb, sampleProcesses } from "./proc
 
 const settleMs = 90_000;
 const measureMs = 1_000 * Number(process.env["BENCH_SECONDS"] ?? 60);
+const visitIntervalMs = 5_000;
 const containerCount = 10;
 const baseImage = "haproxy:3.2-trixie";
 const slow = { timeoutMs: 600_000 };
@@ -36,6 +37,8 @@ interface Setup {
 	readonly name: string;
 	readonly machine: EdgeMachine;
 	readonly container: "disco" | "traefik";
+	/** Whether one of its routes gets a request every five seconds. */
+	readonly isVisited?: boolean;
 }
 
 if (!isInsideEngine()) {
@@ -52,6 +55,7 @@ try {
 	const starts = [
 		startTraefik(),
 		...(isWanted("ten") ? [startDisco(1)] : []),
+		...(isWanted("visited") ? [startTraefik().then(withVisits), startDisco(1).then(withVisits)] : []),
 		...(isWanted("many") ? [startDisco(50)] : []),
 		...(isWanted("cluster") ? [startCluster()] : []),
 	];
@@ -114,6 +118,19 @@ async function startCluster(): Promise<readonly Setup[]> {
 	return cluster.all.map((machine) => ({ name: "one of three machines", machine, container: "disco" }));
 }
 
+function withVisits(setups: readonly Setup[]): readonly Setup[] {
+	return setups.map((setup) => ({ ...setup, name: `${setup.name}, a request every 5 s`, isVisited: true }));
+}
+
+/** Waits, and meanwhile sends the requests of the visited machines. */
+async function passTime(setups: readonly Setup[], durationMs: number): Promise<void> {
+	const visited = setups.filter(({ isVisited }) => isVisited);
+	for (let leftMs = durationMs; leftMs > 0; leftMs -= visitIntervalMs) {
+		const visits = visited.map(({ machine }) => machine.get("app0-8000.test"));
+		await Promise.all([...visits, sleep(Math.min(leftMs, visitIntervalMs))]);
+	}
+}
+
 function discoLabels(name: string, port: number): readonly string[] {
 	return [`-lSERVICE_${port}_NAME=${name}`, `-lSERVICE_${port}_ROUTE=${name}.test`];
 }
@@ -142,9 +159,9 @@ function engineDirectory({ socketOptions: [, mount = ""] }: EdgeMachine): string
 
 async function measure(setups: readonly Setup[]): Promise<void> {
 	console.log(`all routes work; measuring for ${measureMs / 1_000} s, after ${settleMs / 1_000} s`);
-	await sleep(settleMs);
+	await passTime(setups, settleMs);
 	const before = sampleProcesses();
-	await sleep(measureMs);
+	await passTime(setups, measureMs);
 	const after = sampleProcesses();
 
 	const percent = (select: (all: readonly ProcessSample[]) => readonly ProcessSample[]) => {
@@ -153,13 +170,15 @@ async function measure(setups: readonly Setup[]): Promise<void> {
 	};
 
 	const results = await Promise.all(
-		setups.map(async ({ name, machine, container }) => {
+		setups.map(async ({ name, machine, container, isVisited }) => {
 			const top = await machine.docker("top", container, "-o", "pid");
 			const pids = new Set(top.split("\n").map(Number));
 			const inContainer = (all: readonly ProcessSample[]) => all.filter(({ pid }) => pids.has(pid));
 
 			return {
 				name,
+				isVisited,
+				isTraefik: container === "traefik",
 				machine: percent((all) => processTrees(all, ({ command }) => command.includes(engineDirectory(machine)))),
 				container: percent(inContainer),
 				memory: inContainer(after).reduce((sum, sample) => sum + pssMb(sample), 0),
@@ -167,9 +186,11 @@ async function measure(setups: readonly Setup[]): Promise<void> {
 		}),
 	);
 
-	const [traefik = [], ...disco] = groupBy(results, ({ name }) => name).values();
+	const ours = results.filter(({ isTraefik }) => !isTraefik);
+	const disco = [...groupBy(ours, ({ name }) => name).values()];
 	const rows = measures.flatMap(([key, label, unit]) =>
 		disco.map((group) => {
+			const traefik = results.filter(({ isTraefik, isVisited }) => isTraefik && isVisited === group[0]?.isVisited);
 			const values = (some: typeof results) => some.map((each) => each[key]);
 			return [`${label}: ${group[0]?.name}`, ...comparison(unit, values(group), values(traefik))];
 		}),

@@ -35,13 +35,13 @@ export function processTrees(
 }
 
 /** Returns the memory in MB, with shared pages divided among their users. */
-export function pssMb({ pid }: ProcessSample): number {
+export function pssMb({ pid }: { readonly pid?: number | undefined }): number {
 	const kilobytes = /^Pss: +(\d+)/m.exec(readProcessFile(pid, "smaps_rollup"))?.[1] ?? 0;
 	return (Number(kilobytes) * 1024) / 1e6;
 }
 
 /** Returns an empty string if the process has exited. */
-function readProcessFile(pid: number, name: string): string {
+function readProcessFile(pid: number | undefined, name: string): string {
 	try {
 		return readFileSync(`/proc/${pid}/${name}`, "utf8");
 	} catch (error) {
