@@ -25,3 +25,10 @@ const earlyMsMax = 5;
 export function untilNextTickMs(intervalMs: number, clock: Clock): number {
 	return intervalMs + earlyMsMax - ((clock.monotonicMs() + earlyMsMax) % intervalMs);
 }
+
+/** Returns the time until the last multiple of `intervalMs` within `limitMs`, or until the next one if there is none. */
+export function untilLastTickMs(intervalMs: number, limitMs: number, clock: Clock): number {
+	const nextMs = untilNextTickMs(intervalMs, clock);
+	const skippedTicks = Math.floor((limitMs + earlyMsMax - nextMs) / intervalMs);
+	return nextMs + Math.max(0, skippedTicks) * intervalMs;
+}

@@ -5,7 +5,7 @@
  * one seed, so that a whole cluster runs in one process, faster than real time, and a failure can be reproduced
  * exactly.
  */
-export { Activity } from "./activity.ts";
+export { Activity, idleTickMs } from "./activity.ts";
 export { afterAbout, untilNextTickMs } from "./aligned-timers.ts";
 export type { Clock, Timer } from "./clock.ts";
 export type { AppendFile, Disk } from "./disk.ts";

@@ -93,6 +93,11 @@ export function createLogger(options: {
 	let levels = { level: options.level, moduleLevels: options.moduleLevels ?? noLevels };
 	const taps = new Set<LineOptions & { readonly write: (line: string) => void }>();
 
+	const isTapped = (rank: number) => {
+		for (const tap of taps) if (rank >= logLevels.indexOf(tap.level)) return true;
+		return false;
+	};
+
 	const createModuleLogger = (module: string): Logger => {
 		// Cache this module's level until `setLevel` replaces `levels`. A rank is a level's index in `logLevels`.
 		let cachedLevels: typeof levels | undefined;
@@ -108,7 +113,7 @@ export function createLogger(options: {
 		const log = (level: LogLevel) => (message: string, fields?: Fields) => {
 			const rank = logLevels.indexOf(level);
 			const isEnabled = isWritten(rank);
-			if (!isEnabled && taps.size === 0) return;
+			if (!isEnabled && !isTapped(rank)) return;
 
 			const time = new Date(options.clock.nowMs()).toISOString();
 			const formatLine = (format: LogFormat) => formatters[format](time, level, module, message, fields);
@@ -126,9 +131,7 @@ export function createLogger(options: {
 			named: createModuleLogger,
 			isLevelEnabled(level) {
 				const rank = logLevels.indexOf(level);
-				if (isWritten(rank)) return true;
-				for (const tap of taps) if (rank >= logLevels.indexOf(tap.level)) return true;
-				return false;
+				return isWritten(rank) || isTapped(rank);
 			},
 			tap(lineOptions, write) {
 				const tap = { ...lineOptions, write };

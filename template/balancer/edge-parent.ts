@@ -9,7 +9,7 @@ import type { ProxyProcess } from "./proxy/managed-proxy.ts";
 import type { PartialFailure } from "./proxy/partial-check.ts";
 import { describePorts, routeLines } from "./report/start-lines.ts";
 
-const routePollIntervals = { activeMs: 1_000, idleMs: 60_000 };
+const routePollMs = 1_000;
 
 /**
  * In the disco-edge image, the container's PID 1 runs HAProxy, so that HAProxy can outlive the balancer. This class is
@@ -72,7 +72,7 @@ export class EdgeParent implements ProxyProcess {
 		while (!signal.aborted) {
 			// Send no report until HAProxy has been running for at least one interval.
 			const wasStarted = this.#isStarted;
-			await this.#dependencies.activity.pause(routePollIntervals, signal);
+			await this.#dependencies.activity.pause(routePollMs, signal);
 			if (!wasStarted || signal.aborted) continue;
 
 			const all = routeLines(reports());

@@ -12,7 +12,7 @@ import { nodeRandom } from "../../lib/node/index.ts";
 import { routesConfig } from "../config/index.ts";
 import { Balancer } from "./main.ts";
 
-it("the inputs and side jobs wake an idle balancer at most 45 times a minute", async () => {
+it("the inputs and side jobs wake an idle balancer at most 32 times a minute", async () => {
 	const directory = mkdtempSync(join(tmpdir(), "disco-idle-"));
 	// Like an agent whose data never changes, this server leaves all queries open.
 	const agent = createServer((socket) => socket.on("error", () => socket.destroy()).resume());
@@ -51,6 +51,6 @@ it("the inputs and side jobs wake an idle balancer at most 45 times a minute", a
 	await simulated.advanceAsync(60_000);
 
 	expect(activity.isIdle).toBe(true);
-	expect(new Set(firedMs).size).toBeLessThanOrEqual(45);
-	expect(firedMs.length).toBeLessThanOrEqual(180);
+	expect(new Set(firedMs).size).toBeLessThanOrEqual(32);
+	expect(firedMs.length).toBeLessThanOrEqual(70);
 }, 30_000);

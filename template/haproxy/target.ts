@@ -1,4 +1,4 @@
-import { type Activity, type Clock, pause } from "../../lib/env/index.ts";
+import { type Activity, type Clock, pause, untilNextTickMs } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Features } from "./features.ts";
@@ -191,7 +191,11 @@ class PolledTarget implements Target {
 
 			this.#pauseAbort = new AbortController();
 			if (idle === undefined) await pause(pauseMs, clock, this.#pauseAbort.signal);
-			else await idle.activity.pause({ activeMs: pauseMs, idleMs: idle.pollMs }, this.#pauseAbort.signal);
+			else {
+				// A manual change of a server causes no event.
+				const dueInMs = untilNextTickMs(idle.pollMs, clock);
+				await idle.activity.pause(pauseMs, this.#pauseAbort.signal, { dueInMs });
+			}
 		}
 	}
 

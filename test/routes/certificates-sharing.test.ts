@@ -17,6 +17,7 @@ import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createClient, kvText } from "../../client/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import { Activity } from "../../lib/env/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
@@ -64,6 +65,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const certificates = createCertificates(settings, {
 			client,
 			clock,
+			activity: new Activity(clock),
 			random: nodeRandom,
 			log: silentLogger,
 			onChange() {},

@@ -12,7 +12,7 @@ import type { RouteDriver } from "../proxy/driver.ts";
 import { type FollowContext, followQuery } from "../sources/following.ts";
 import { type BanList, type BanPart, createBanPart, diffBans, networksIn, withoutExpiredBans } from "./ban-list.ts";
 
-const pollIntervals = { activeMs: 200, idleMs: 6_000 };
+const pollMs = 200;
 const retryMs = 2_000;
 /**
  * If there are more changes than this, the entire map is replaced instead of updated, because older versions of HAProxy
@@ -92,8 +92,8 @@ export class BanKeeper {
 				if (errorCode(error) === "READ_DENIED") this.#hasHiddenKeys = true;
 				throw error;
 			} finally {
-				// Wake the polling loops, so that the problem is reported without delay.
-				if (this.#hasHiddenKeys) this.#deps.activity.wakeOnce();
+				// Report the problem without delay.
+				if (this.#hasHiddenKeys) this.#deps.activity.statusChanged();
 			}
 		});
 
@@ -142,13 +142,10 @@ export class BanKeeper {
 			}
 			this.#error = error === undefined || isPersistent ? error : "";
 
-			// Poll at the fast interval if a ban is about to expire, or if the attempt must be retried.
-			const expiresSoon = [...this.#desired.values()].some(
-				({ nextExpiryAtMs }) => nextExpiryAtMs <= clock.nowMs() + pollIntervals.idleMs,
-			);
-			const hasWork = expiresSoon || error !== undefined;
+			const expiryTimes = [...this.#desired.values()].map(({ nextExpiryAtMs }) => nextExpiryAtMs);
+			const dueInMs = Math.min(...expiryTimes) - clock.nowMs();
 			if (isPersistent) await pause(retryMs, clock, signal);
-			else await activity.pause(pollIntervals, signal, hasWork);
+			else await activity.pause(pollMs, signal, { hasWork: error !== undefined, dueInMs });
 		}
 	}
 

@@ -1,7 +1,8 @@
 import { join } from "node:path";
-import { pause, untilNextTickMs } from "../../../lib/env/index.ts";
+import { idleTickMs, pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { asString } from "../../../lib/json/json-object.ts";
+import { FileWatch } from "../../../lib/node/file-watch.ts";
 import { AcmeSource } from "./acme-source.ts";
 import { LocalCopies, type OrderedCertificate, type SharedKey } from "./copies.ts";
 import { HostTable } from "./host-table.ts";
@@ -23,11 +24,6 @@ import type { UserPair } from "./user-pairs.ts";
 const pollMs = 2_000;
 /** Each poll checks every host and every file, so with thousands of hosts the interval grows by this much per host. */
 const pollMsPerHost = 2;
-/**
- * The interval for background work while the balancer is idle and nothing is failing. The user's certificate files are
- * still checked on every poll.
- */
-const idleWorkIntervalMs = 30_000;
 
 export function createCertificates(settings: CertificateSettings, deps: CertificateDependencies): Certificates {
 	return new BalancerCertificates(settings, deps);
@@ -202,23 +198,27 @@ class BalancerCertificates implements Certificates {
 	/** Rescans the user's files and starts the background work at regular intervals, until the signal is aborted. */
 	async #poll(signal: AbortSignal): Promise<void> {
 		const { clock, activity } = this.#deps;
+		const { dir } = this.#settings;
+		const files = new FileWatch(dir === undefined ? [] : [dir], () => activity.notify());
+		signal.addEventListener("abort", () => files.close());
 
-		for (let lastWorkAtMs = clock.monotonicMs(); ; ) {
+		for (let isWatched = false, workDueMs = 0; ; ) {
 			const intervalMs = Math.max(pollMs, pollMsPerHost * (this.#hosts?.size ?? 0));
-			// An idle balancer aligns this timer with its other timers, so that the process wakes up less often.
-			const delayMs = activity?.isIdle ? untilNextTickMs(intervalMs, clock) : intervalMs;
-			await pause(delayMs, clock, signal);
+			const dueInMs = this.#userDir?.untilValidityChangesMs(clock.nowMs()) ?? Number.POSITIVE_INFINITY;
+			await activity.waitForTick(intervalMs, signal, { hasWork: !isWatched || this.#failures.size > 0, dueInMs });
 			if (signal.aborted) return;
+
+			isWatched = files.arm();
 			await this.#userDir?.scan();
 
-			const maySlowDown = activity?.isIdle === true && this.#failures.size === 0;
-			const isWorkDue = !maySlowDown || clock.monotonicMs() - lastWorkAtMs >= idleWorkIntervalMs;
+			// Files that cannot be watched are polled, but that is no reason for more background work.
+			const isWorkDue = !activity.isIdle || this.#failures.size > 0 || workDueMs - clock.monotonicMs() < intervalMs;
 			// Publish changes to the user's files here instead of leaving that to the background work, which may be stuck
 			// waiting for the agent.
 			if (isWorkDue || this.#userDir !== undefined) this.#publish();
 			if (!isWorkDue) continue;
 
-			lastWorkAtMs = clock.monotonicMs();
+			workDueMs = clock.monotonicMs() + untilNextTickMs(idleTickMs, clock);
 			const isPoll = true;
 			this.#wake(isPoll);
 		}

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { Activity } from "../../../lib/env/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock as clock, nodeRandom as random } from "../../../lib/node/index.ts";
 import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
@@ -92,7 +93,15 @@ it("a dry import checks the key file, and stores nothing", async () => {
 it("a running balancer follows a rotation with a certificate from the new CA", async ({ signal, onTestFinished }) => {
 	const { dir, client, rotate } = await prepare();
 	const settings = { dataDir: dir.path(), keyFile: dir.path("key"), dir: undefined, acme: undefined };
-	const certificates = createCertificates(settings, { client, clock, random, log: silentLogger, onChange() {} });
+	const activity = new Activity(clock);
+	const certificates = createCertificates(settings, {
+		client,
+		clock,
+		activity,
+		random,
+		log: silentLogger,
+		onChange() {},
+	});
 	const pem = () => certificates.state().certificates.get("a.localhost")?.pem;
 
 	await certificates.start();

@@ -30,7 +30,7 @@ const attemptsMax = 5;
 
 /** Watches and updates the shared records in the KV store. */
 export class Store implements SharedRecords {
-	readonly #deps: Omit<CertificateDependencies, "log">;
+	readonly #deps: Omit<CertificateDependencies, "log" | "activity">;
 	readonly #signal: AbortSignal;
 	#entries = new Map<string, Entry>();
 	/**
@@ -43,7 +43,7 @@ export class Store implements SharedRecords {
 	#isLoaded = false;
 	#problem: string | undefined;
 
-	constructor(deps: Omit<CertificateDependencies, "log">, signal: AbortSignal) {
+	constructor(deps: Omit<CertificateDependencies, "log" | "activity">, signal: AbortSignal) {
 		this.#deps = deps;
 		this.#signal = signal;
 	}

@@ -44,8 +44,7 @@ export interface CertificateSettings {
 export interface CertificateDependencies {
 	readonly client: Client;
 	readonly clock: Clock;
-	/** Lets the background work slow down when idle. Without it, the work always runs at full rate. */
-	readonly activity?: Activity;
+	readonly activity: Activity;
 	readonly random: Random;
 	readonly log: Logger;
 	/** Called after `Certificates.state` has changed. */

@@ -64,6 +64,13 @@ export class UserDirectory {
 		return { pair: validPair, problem: problems.get(host) ?? problems.get(wildcard) ?? this.problem };
 	}
 
+	/** Returns the time until the next certificate becomes valid or expires. */
+	untilValidityChangesMs(nowMs: number): number {
+		const pairs = [...this.#current.pairs.values()].flat();
+		const times = pairs.flatMap(({ notBeforeMs, certificate }) => [notBeforeMs, certificate.notAfterMs]);
+		return times.reduce((soonest, atMs) => (atMs > nowMs ? Math.min(soonest, atMs - nowMs) : soonest), Infinity);
+	}
+
 	/** Reads the files that have changed. If the directory cannot be read, its certificates are kept. */
 	async scan(): Promise<void> {
 		const previousProblem = this.#dirProblem;

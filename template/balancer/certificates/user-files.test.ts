@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createClient } from "../../../client/index.ts";
+import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
@@ -170,6 +171,7 @@ test("a balancer has nothing before its start, and reports a file that has expir
 	const certificates = createCertificates(settings, {
 		client,
 		clock,
+		activity: new Activity(clock),
 		random: fakeRandom(1),
 		log: silentLogger,
 		onChange() {},

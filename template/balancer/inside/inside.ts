@@ -5,7 +5,7 @@ import type { LocalView } from "../sources/local-containers.ts";
 import { type CallerAccess, computeAccess } from "./callers.ts";
 
 /** How often the ports are tested again. */
-const portCheckInterval = { activeMs: 2_000, idleMs: 60_000 };
+const portCheckMs = 2_000;
 const portsMax = 1_000;
 
 /** The state of the internal names that this machine serves. */
@@ -45,7 +45,7 @@ export class InternalNames {
 			if (await this.#ports.check(this.#listeners)) onChange();
 
 			const hasBlockedPorts = this.#ports.free.length < this.#listeners.length;
-			await activity.pause(portCheckInterval, this.#wake.signal, hasBlockedPorts);
+			await activity.pause(portCheckMs, this.#wake.signal, { hasWork: hasBlockedPorts });
 		}
 	}
 

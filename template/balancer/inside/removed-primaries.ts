@@ -8,7 +8,7 @@ import type { Owner, RouteTable } from "../routes/types.ts";
 import type { LocalView } from "../sources/local-containers.ts";
 import { placeOfKey, readOwners } from "../sources/owner-records.ts";
 
-const poll = { activeMs: 1_000, idleMs: 60_000 };
+const pollMs = 1_000;
 /**
  * When a container is recreated, it is removed before its replacement appears, so we wait before freeing its name. The
  * wait is this fraction of the route's hold time, for which connections wait for an instance. The rest of that time is
@@ -37,7 +37,7 @@ export async function releaseRemovedPrimaries(dependencies: Dependencies): Promi
 	// When to release each removed primary, by the route's address without its scheme.
 	let deadlines = new Map<string, number>();
 
-	for (; !signal.aborted; await activity.pause(poll, signal, deadlines.size > 0)) {
+	for (; !signal.aborted; await activity.pause(pollMs, signal, { hasWork: deadlines.size > 0 })) {
 		const nowMs = clock.monotonicMs();
 		const previous = deadlines;
 		deadlines = new Map();

@@ -5,6 +5,7 @@ import type { Activity } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
+import { FileWatch } from "../../../lib/node/file-watch.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { readKey, Secret } from "../certificates/secret.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
@@ -15,7 +16,7 @@ import { closePeerConnections } from "./lost-connections.ts";
 import { PeerWatch } from "./peer-watch.ts";
 import { type Peer, PeerDirectory } from "./peers.ts";
 
-const poll = { activeMs: 1_000, idleMs: 6_000 };
+const pollMs = 1_000;
 
 /** The settings that HAProxy needs for the mTLS link. */
 export interface LinkState {
@@ -91,13 +92,18 @@ export class Link {
 
 	async #reconcileLoop(directory: PeerDirectory): Promise<void> {
 		const { activity, signal } = this.#deps;
+		const { keyFile } = this.#config;
+		const keyWatch = new FileWatch(keyFile === undefined ? [] : [keyFile], () => activity.notify());
+		signal.addEventListener("abort", () => keyWatch.close());
+
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
+			const isKeyWatched = keyWatch.arm();
 			const error = await this.#reconcile(directory).then(() => undefined, errorMessage);
 			this.#errors.set("the mTLS link", error);
 
 			const hasFailed = error !== undefined || this.#ports.getProblem("link") !== undefined;
-			await activity.pause(poll, this.#wake.signal, hasFailed);
+			await activity.pause(pollMs, this.#wake.signal, { hasWork: hasFailed || !isKeyWatched });
 		}
 	}
 

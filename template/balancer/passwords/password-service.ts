@@ -3,9 +3,10 @@ import { once } from "node:events";
 import { chmodSync, renameSync, statSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
+import type { Activity } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { FileWatch } from "../../../lib/node/file-watch.ts";
 import { findThreadScript, runOneShotThread } from "../../../lib/node/one-shot-thread.ts";
 import { isSlowHash } from "../options/auth-users.ts";
 import { type Login, PasswordVerifier } from "./verifier.ts";
@@ -18,7 +19,7 @@ const socketCheckMs = 2_000;
 interface Options {
 	/** HAProxy's chroot directory, in which it finds its sockets. */
 	readonly jail: string;
-	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly log: Logger;
 }
 
@@ -43,7 +44,7 @@ export class PasswordService {
 	}
 
 	async #listenUntilReplaced(signal: AbortSignal): Promise<void> {
-		const { jail, clock, log } = this.#options;
+		const { jail, activity, log } = this.#options;
 		const server = createServer((socket) => this.#serve(socket));
 		server.maxConnections = connectionsMax;
 		server.on("error", (error) => log.debug(`routes: passwords: ${error.message}`));
@@ -52,6 +53,7 @@ export class PasswordService {
 		// final path may belong to another balancer's socket by then.
 		const temporary = join(jail, `${randomBytes(3).toString("hex")}.sock`);
 		const path = join(jail, "hashes.sock");
+		const file = new FileWatch([path], () => activity.notify());
 		try {
 			await once(server.listen(temporary), "listening");
 			// HAProxy connects as a different user. This mode is safe, because the jail's parent directory keeps all other
@@ -60,10 +62,14 @@ export class PasswordService {
 			const { ino } = statSync(temporary);
 			renameSync(temporary, path);
 
-			// Poll until the path no longer refers to our socket.
-			do await pause(untilNextTickMs(socketCheckMs, clock), clock, signal);
-			while (!signal.aborted && statSync(path, { throwIfNoEntry: false })?.ino === ino);
+			// Wait until the path no longer refers to our socket.
+			let isWatched = false;
+			do {
+				await activity.waitForTick(socketCheckMs, signal, { hasWork: !isWatched });
+				isWatched = file.arm();
+			} while (!signal.aborted && statSync(path, { throwIfNoEntry: false })?.ino === ino);
 		} finally {
+			file.close();
 			server.close();
 		}
 	}

@@ -7,7 +7,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
 
-const poll = { activeMs: 2_000, idleMs: 60_000 };
+const pollMs = 2_000;
 
 /**
  * Keeps this balancer's report of its routes in a file for as long as `read` returns one, and removes the file
@@ -20,8 +20,8 @@ export async function maintainLocalRoutesFile(
 	{ activity, log, signal }: { readonly activity: Activity; readonly log: Logger; readonly signal: AbortSignal },
 ): Promise<void> {
 	const path = join(dataDir, localRoutesFile);
-	// The file may be left over from a previous process. For as long as it may exist, the loop polls at its faster rate.
-	for (let fileMayExist = true; !signal.aborted; await activity.pause(poll, signal, fileMayExist)) {
+	// The file may be left over from a previous process. For as long as it may exist, the loop keeps polling.
+	for (let fileMayExist = true; !signal.aborted; await activity.pause(pollMs, signal, { hasWork: fileMayExist })) {
 		const report = read();
 		try {
 			if (report !== undefined)

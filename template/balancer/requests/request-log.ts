@@ -23,7 +23,6 @@ import { detectSymptom } from "./symptoms.ts";
 /** Successful requests are logged for this long after the last query from a client that follows the log. */
 const followMs = 6_000;
 const pollMs = 500;
-const socketPoll = { activeMs: pollMs, idleMs: 6_000 };
 /** The pause after a long poll that returned early without a query, which prevents a busy loop. */
 const emptyPollPauseMs = 100;
 /** The pause after a rejected call doubles up to this limit, because the agent logs each rejection. */
@@ -113,7 +112,7 @@ export class RequestLog {
 				this.#socketError = text;
 			});
 			await this.#syncFollowMode();
-			await activity.pause(socketPoll, signal, this.#followedPid !== undefined);
+			await activity.pause(pollMs, signal, { hasWork: this.#followedPid !== undefined });
 		}
 		this.#socket.close();
 	}

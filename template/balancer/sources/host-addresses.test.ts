@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { HostAddresses } from "./host-addresses.ts";
@@ -12,7 +13,7 @@ test("an instance follows the address of its name, and is critical without one",
 		() => changes++,
 		() => async () => address,
 	);
-	const running = hosts.run(() => [instance], { clock, signal: ended.signal });
+	const running = hosts.run(() => [instance], { activity: new Activity(clock), signal: ended.signal });
 
 	expect(hosts.withResolvedAddress(instance).Status).toBe("critical");
 	for (address of ["10.0.0.1", "10.0.0.1", "10.0.0.2", ""]) {

@@ -1,13 +1,8 @@
-import { type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
+import type { Activity } from "../../../lib/env/index.ts";
 import { createHostAddressReader } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 
 const pollMs = 5_000;
-/**
- * The polling interval while there are no host names. It is aligned with the balancer's other timers, so that an idle
- * process wakes up less often.
- */
-const idleMs = 4_000;
 const hostNamePattern = /^[\w.-]{1,253}$/;
 
 interface Host {
@@ -46,7 +41,7 @@ export class HostAddresses {
 	/** Periodically resolves the host names of the instances in use, until the signal is aborted. */
 	async run(
 		currentInstances: () => readonly RouteInstance[],
-		{ clock, signal }: { clock: Clock; signal: AbortSignal },
+		{ activity, signal }: { activity: Activity; signal: AbortSignal },
 	) {
 		while (!signal.aborted) {
 			const names = new Set(this.#hosts.size === 0 ? [] : currentInstances().map(({ Address }) => Address));
@@ -54,7 +49,7 @@ export class HostAddresses {
 
 			// Do not await the lookups, because an unresponsive name server must not delay other hosts or the program's exit.
 			for (const host of this.#hosts.values()) if (!host.isResolving) void this.#lookUp(host);
-			await pause(this.#hosts.size > 0 ? pollMs : untilNextTickMs(idleMs, clock), clock, signal);
+			await activity.waitForTick(pollMs, signal, { hasWork: this.#hosts.size > 0 });
 		}
 	}
 

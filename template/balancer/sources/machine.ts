@@ -4,15 +4,16 @@ import type { ToolProblem } from "../../../lib/api/index.ts";
 import { type Activity, type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { FileWatch } from "../../../lib/node/file-watch.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { privateNetworks } from "../routes/private-names.ts";
 import { findPortConflict, quicProblem } from "./listeners.ts";
-import { listNginxProxyFiles, type NginxProxyFiles } from "./nginx-proxy-files.ts";
+import { listNginxProxyFiles, type NginxProxyFiles, nginxProxyDirs } from "./nginx-proxy-files.ts";
 import { type PartialDirectory, readPartialDir } from "./partials.ts";
 
 const pollMs = 2_000;
-/** Listing the addresses is slow with many containers, so an idle balancer does it only on every third poll. */
-const idlePollsPerListing = 3;
+/** A new address of the machine causes no event, so even an idle balancer lists the addresses this often. */
+const addressCheckMs = 6_000;
 const portPollMs = 500;
 
 /** The facts on which the rendered file depends, besides routes and settings. */
@@ -33,7 +34,7 @@ interface Dependencies {
 }
 
 /**
- * Polls the partials directory, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports to
+ * Follows the partials directory, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports to
  * become free.
  */
 export class Machine {
@@ -67,7 +68,7 @@ export class Machine {
 
 	/** Resolves after the signal has been aborted. */
 	async run(signal: AbortSignal): Promise<void> {
-		const { clock, activity, onChange } = this.#deps;
+		const { clock, onChange } = this.#deps;
 		this.quicProblem = await quicProblem(this.#config);
 		if (this.quicProblem !== undefined) this.#deps.log.error(`${this.quicProblem.Text}; ${this.quicProblem.Advice}`);
 
@@ -78,10 +79,26 @@ export class Machine {
 			else await pause(portPollMs, clock, signal);
 		}
 
-		for (let polls = 0; !signal.aborted; polls++) {
-			const reusesNetworks = activity.isIdle && polls % idlePollsPerListing > 0;
-			this.#refresh(reusesNetworks ? this.#state.privateNetworks : undefined);
-			await pause(untilNextTickMs(pollMs, clock), clock, signal);
+		await this.#follow(signal);
+	}
+
+	async #follow(signal: AbortSignal): Promise<void> {
+		const { clock, activity } = this.#deps;
+		const { partialsDir, certificatesDir } = this.#config;
+		const dirs = [partialsDir ?? [], nginxProxyDirs(certificatesDir).map(([, dir]) => dir)].flat();
+		const files = new FileWatch(dirs, () => activity.notify());
+		signal.addEventListener("abort", () => files.close());
+
+		for (let listingDueMs = 0; !signal.aborted; ) {
+			const isWatched = files.arm();
+
+			// Listing the addresses is slow with many containers.
+			const nowMs = clock.monotonicMs();
+			const listsAddresses = !activity.isIdle || listingDueMs - nowMs < pollMs / 2;
+			if (listsAddresses) listingDueMs = nowMs + untilNextTickMs(addressCheckMs, clock);
+			this.#refresh(listsAddresses ? undefined : this.#state.privateNetworks);
+
+			await activity.waitForTick(pollMs, signal, { hasWork: !isWatched, dueInMs: listingDueMs - clock.monotonicMs() });
 		}
 	}
 

@@ -22,20 +22,23 @@ export interface NginxProxyFiles {
 }
 
 /**
- * Lists the files in nginx-proxy's directories `certs`, `htpasswd` and `vhost.d`. It searches their default location,
- * and also next to the `-certificates` directory, which counts as `certs`.
+ * Returns the kinds and paths of nginx-proxy's directories `certs`, `htpasswd` and `vhost.d`. They are at their default
+ * location, or next to the `-certificates` directory, which counts as `certs`.
  */
-export function listNginxProxyFiles(certificatesDir: string | undefined): NginxProxyFiles {
+export function nginxProxyDirs(certificatesDir: string | undefined): readonly (readonly [string, string])[] {
 	const configured = certificatesDir === undefined ? [] : [resolve(certificatesDir)];
-	const dirs = [join(defaultDir, "certs"), ...configured].flatMap((certs) => [
+	return [join(defaultDir, "certs"), ...configured].flatMap((certs) => [
 		["certs", certs] as const,
 		...["htpasswd", "vhost.d"].map((kind) => [kind, join(dirname(certs), kind)] as const),
 	]);
+}
 
+/** Lists the files in nginx-proxy's directories. */
+export function listNginxProxyFiles(certificatesDir: string | undefined): NginxProxyFiles {
 	const paths: Record<string, string> = {};
 	let hasDirs = false;
 	let problem: string | undefined;
-	for (const [kind, dir] of dirs) {
+	for (const [kind, dir] of nginxProxyDirs(certificatesDir)) {
 		try {
 			// Most machines lack these directories, and an exception at each poll is expensive.
 			if (statSync(dir, { throwIfNoEntry: false }) === undefined) continue;

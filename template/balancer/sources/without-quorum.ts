@@ -7,13 +7,15 @@ import {
 	unconfirmedPrefix,
 } from "../../../lib/catalog/container-instances.ts";
 import { groupBy } from "../../../lib/collections/group-by.ts";
-import type { Activity } from "../../../lib/env/index.ts";
+import { type Activity, untilNextTickMs } from "../../../lib/env/index.ts";
 import { worstStatus } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { FollowContext } from "./following.ts";
 import type { LocalView } from "./local-containers.ts";
 
-const poll = { activeMs: 1_000, idleMs: 2_000 };
+const pollMs = 1_000;
+/** A lost quorum causes no event, so even an idle balancer asks for the leader this often. */
+const leaderCheckMs = 2_000;
 const timeoutMs = 2_000;
 /** After the cluster has a leader again, the catalog gets this long to catch up with this machine's changes. */
 const catchUpMs = 60_000;
@@ -37,7 +39,11 @@ export class QuorumMonitor {
 		{ client, clock, activity, signal, onChange }: Omit<FollowContext, "onError"> & { readonly activity: Activity },
 		isBehind: () => boolean,
 	): Promise<void> {
-		const nextPoll = () => activity.pause(poll, signal, this.checks !== undefined);
+		const nextPoll = () =>
+			activity.pause(pollMs, signal, {
+				hasWork: this.checks !== undefined,
+				dueInMs: untilNextTickMs(leaderCheckMs, clock),
+			});
 
 		for (let lostAtMs = Number.NEGATIVE_INFINITY; !signal.aborted; await nextPoll()) {
 			const before = JSON.stringify(this.checks);

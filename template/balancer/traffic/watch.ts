@@ -292,7 +292,7 @@ export class TrafficWatch {
 
 		if (isDeepStrictEqual(before, this.#reports())) return;
 		this.version++;
-		activity.wakeOnce();
+		activity.statusChanged();
 	}
 
 	/** Returns the current reports of all routes and instances. */
