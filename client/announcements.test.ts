@@ -147,11 +147,63 @@ it("an idle tool only renews its state, until it has an event or the agent has l
 	expect(state).toHaveBeenCalledTimes(30);
 
 	state.mockReturnValue({ Ready: true, Summary: "second", Files: [] });
-	activity.wakeOnce();
+	activity.statusChanged();
 	expect(await sentIn(200)).toEqual(["second"]);
 
 	renewalStatus = 409;
 	expect(await sentIn(2_000)).toEqual(["renewal", "second"]);
+});
+
+/** Starts an idle tool whose agent holds renewals. `endHold` completes the open one with a status, or cuts it off. */
+async function startHeld() {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+	opened.push(() => vi.useRealTimers());
+	const headers = { "x-disco-announce": "true", "x-disco-renewable": "held" };
+	const sent: string[] = [];
+	let endHold = (_: object | Error) => {};
+
+	const request = async ({ query, body }: RequestOptions) => {
+		const isHeld = query?.["hold"] !== undefined;
+		if (body !== undefined) sent.push(query ? (isHeld ? "hold" : "renewal") : "state");
+		if (!isHeld) return { status: 200, headers };
+
+		const outcome = await new Promise((resolve) => (endHold = resolve));
+		if (outcome instanceof Error) throw outcome;
+		return { status: 200, headers, ...(outcome as object) };
+	};
+	const sentIn = async (ms: number) => {
+		await vi.advanceTimersByTimeAsync(ms);
+		return sent.splice(0);
+	};
+
+	const state = vi.fn(() => ({ Ready: true, Summary: "", Files: [] }));
+	const tool = { name: "tool", version: async () => "1.0", state, activity: new Activity(nodeClock) };
+	await withAnnouncements({ request, call: request } as unknown as Requester, tool).request({ path: "/" });
+	expect(await sentIn(12_500)).toEqual(["state", "hold"]);
+	return { state, sentIn, endHold: (outcome: object | Error) => endHold(outcome) };
+}
+
+it("an idle tool keeps one renewal open, and announces itself again if the agent has lost it", async () => {
+	const { state, sentIn, endHold } = await startHeld();
+	state.mockClear();
+	endHold({});
+	expect(await sentIn(25_000)).toEqual(["hold"]);
+	expect(state).toHaveBeenCalledTimes(1);
+
+	endHold({ status: 409 });
+	expect(await sentIn(500)).toEqual(["state", "hold"]);
+});
+
+it.each([
+	["a proxy cuts it off", new Error("socket hang up")],
+	["a proxy gives up", { status: 504 }],
+	["an older agent does not hold it", { headers: {} }],
+])("replaces the held renewal with short ones for a minute if %s", async (_, outcome) => {
+	const { sentIn, endHold } = await startHeld();
+	endHold(outcome);
+	expect(await sentIn(500)).toEqual(["state"]);
+	expect(await sentIn(58_000)).toEqual(Array(29).fill("renewal"));
+	expect(await sentIn(4_000)).toContain("hold");
 });
 
 it.each([

@@ -2,16 +2,19 @@ import { hostname } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Announcement } from "../lib/api/index.ts";
 import { Backoff } from "../lib/async/backoff.ts";
+import { idleTickMs } from "../lib/env/activity.ts";
 import { untilNextTickMs } from "../lib/env/aligned-timers.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { areSameChanges, changesMax, keptSize, toUpdate } from "../lib/tools/state-update.ts";
 import { HttpStatusError, isHttpStatus } from "./errors.ts";
+import { HeldRenewal } from "./held-renewal.ts";
 import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
 
 // A tool is a long-running program, such as a balancer or a registrator. It regularly sends the agent an announcement:
-// a description of its state, which appears in the web UI and in `disco status`. While the state is unchanged, it sends
-// only a small renewal. After a change it sends an update, which leaves out the lists that the agent already has.
+// a description of its state, which appears in the web UI and in `disco status`. While the state is unchanged, it keeps
+// one renewal open, or sends small renewals if the agent does not hold them. After a change it sends an update, which
+// leaves out the lists that the agent already has.
 
 /** How often the tool checks whether its state has changed. */
 const checkIntervalMs = 200;
@@ -28,8 +31,8 @@ const bytesPerPauseMs = 40;
 /** How often an unchanged state is renewed. */
 const renewMs = 1_500;
 /**
- * How often an idle tool renews its state. Renewals are aligned to multiples of this interval, so that they share a
- * wakeup with other periodic tasks.
+ * How often an idle tool renews its state if no renewal is held. Renewals are aligned to multiples of this interval, so
+ * that they share a wakeup with other periodic tasks.
  */
 const idleIntervalMs = 2_000;
 /** How often the state is sent instead of a renewal, because the agent uses it to compare clocks. */
@@ -65,6 +68,7 @@ interface Accepted extends Snapshot {
 	/** The size of the state, including the parts that an update left out. */
 	readonly size: number;
 	readonly isRenewable: boolean;
+	readonly isHoldable: boolean;
 	/** Whether the agent accepts updates, and no part of the state was dropped because of its size. */
 	readonly isUpdatable: boolean;
 }
@@ -97,6 +101,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	let awaitsResponse = false;
 	const denialBackoff = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
 	let version: string | undefined;
+	let isAnnouncing = false;
 	let isClosed = false;
 
 	const withClientHeader = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
@@ -120,12 +125,21 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		if (!isClosed) timer = setTimeout(() => void announce(), pauseMs).unref();
 	}
 
+	// A renewal is safe to retry, like a read.
+	const renewal = withClientHeader({
+		...announceRequest,
+		query: { renew: `${identity.ID}-${Date.parse(identity.StartedAt)}` },
+		body: "",
+		isRead: true,
+	});
+	const heldRenewal = new HeldRenewal(requester, renewal, nodeClock, () => {
+		lastSent = undefined;
+		if (!isAnnouncing) scheduleAnnouncement(reconnectMs);
+	});
+
 	/** Extends the last announcement. Returns false if the agent has lost it. */
 	async function renew(): Promise<boolean> {
-		// A renewal is safe to retry, like a read.
-		const query = { renew: `${identity.ID}-${Date.parse(identity.StartedAt)}` };
-		const { status } = await requester.request(withClientHeader({ ...announceRequest, query, body: "", isRead: true }));
-		return status === 200;
+		return heldRenewal.isOpen || (await requester.request(renewal)).status === 200;
 	}
 
 	/** Sends an encoded announcement or update. */
@@ -139,6 +153,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		return {
 			clockMs,
 			isRenewable: headers["x-disco-renewable"] !== undefined,
+			isHoldable: headers["x-disco-renewable"] === "held",
 			isUpdatable: headers["x-disco-updatable"] !== undefined,
 		};
 	}
@@ -182,6 +197,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	/** Checks the tool's state, sends it if necessary, and schedules the next check. */
 	async function announce(): Promise<void> {
 		awaitsResponse = false;
+		isAnnouncing = true;
 		unsubscribe?.();
 		try {
 			version ??= await tool.version();
@@ -202,6 +218,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			const isRenewalDue = startMs - lastSendAtMs >= renewMs;
 			if (hasChanged || isRenewalDue || isIdle()) await send(snapshot, hasChanged, startMs);
 			unsubscribe?.();
+			if (lastSent?.isHoldable && !isClosed) heldRenewal.open();
 
 			const decodingPauseMs = hasChanged ? (lastSent?.size ?? 0) / bytesPerPauseMs : 0;
 			const pauseMs = Math.min(Math.max(checkIntervalMs, checkingPauseMs, decodingPauseMs), renewMs);
@@ -214,12 +231,13 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			}
 
 			if (hadEvent || !isIdle()) return scheduleAnnouncement(pauseMs);
-			scheduleAnnouncement(untilNextTickMs(idleIntervalMs, nodeClock));
+			scheduleAnnouncement(untilNextTickMs(heldRenewal.isOpen ? idleTickMs : idleIntervalMs, nodeClock));
 			unsubscribe = tool.activity?.onNextEvent(() => scheduleAnnouncement(checkIntervalMs));
 		} catch (error) {
 			// Do not report the error: the tool works without its announcements, and `disco status` shows that they are
 			// missing.
 			lastSent = undefined;
+			heldRenewal.giveUp();
 			// A 404 means that the agent may have been replaced with Consul. Stop until a response advertises announcements
 			// again.
 			if (isHttpStatus(error, 404)) timer = undefined;
@@ -227,6 +245,8 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 				// Keep retrying, because an agent that is starting up may deny a token that it accepts a moment later.
 				scheduleAnnouncement(denialBackoff.nextMs());
 			} else scheduleAnnouncement(error instanceof HttpStatusError ? retryMs : reconnectMs);
+		} finally {
+			isAnnouncing = false;
 		}
 	}
 
@@ -239,6 +259,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			isClosed = true;
 			clearTimeout(timer);
 			unsubscribe?.();
+			heldRenewal.giveUp();
 			requester.close();
 		},
 	};

@@ -44,7 +44,7 @@ export interface AnnouncedTool {
 	>;
 	/**
 	 * Lets a tool report when it is idle, so that the client does not have to poll `state`. The state of an idle tool is
-	 * read only after its next event, and when the announcement is renewed.
+	 * read only after its next event, and at least every 30 seconds.
 	 */
 	readonly activity?: {
 		readonly isIdle: boolean;

@@ -1,6 +1,7 @@
 import type { ReceivedAnnouncement, Tool, Use } from "../../../lib/api/index.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
-import type { Clock } from "../../../lib/env/index.ts";
+import { type Clock, pause } from "../../../lib/env/index.ts";
+import type { EndSignal } from "../../endpoints/index.ts";
 import { type ConsumerReport, type SeenClient, truncateText } from "./report.ts";
 import { type AnnouncementOutcome, ToolList } from "./tool-list.ts";
 
@@ -14,6 +15,8 @@ const lookupUpdateIntervalMs = 9_000;
 const watcherRetentionMs = 60_000;
 /** A DNS client stays listed for this long after its last lookup. */
 const lookupRetentionMs = 60 * 60 * 1000;
+/** How long a renewal is held. A tool that hangs is noticed this much later than one that exits. */
+const holdMs = 25_000;
 
 /** A client's blocking query or event stream. */
 export interface WatchingClient {
@@ -55,8 +58,12 @@ export class ConsumerLog {
 	readonly #lookups = new BoundedMap<string, SeenClient>({ entriesMax: lookupsMax });
 	readonly #tools: ToolList;
 	#clientsVersion = 0;
-	/** Called when a tool announces a changed state. */
+	/** Ends the held renewal of each tool. */
+	readonly #holds = new Map<string, AbortController>();
+	/** Called when a tool announces a changed state, or disconnects. */
 	onToolChanged: (() => void) | undefined;
+	/** Called when a client appears. */
+	onNewClient: (() => void) | undefined;
 	/** Replaced every 10 s by `prune`. */
 	period: LookupPeriod = { left: lookupsMax };
 
@@ -79,6 +86,11 @@ export class ConsumerLog {
 		return this.#tools.version;
 	}
 
+	/** See `ToolList.stateVersion`. */
+	get toolsStateVersion(): number {
+		return this.#tools.stateVersion;
+	}
+
 	/** Records a request that waits for changes. Call the returned function when it ends. */
 	recordWatch(watchingClient: WatchingClient): () => void {
 		const { use, request, address, userAgent, tool } = watchingClient;
@@ -91,6 +103,7 @@ export class ConsumerLog {
 			watcher = { client: toSeenClient(watchingClient, nowMs), lastSeenMs: nowMs, waiting: 0 };
 			this.#watchers.set(key, watcher);
 			this.#clientsVersion++;
+			this.onNewClient?.();
 		}
 
 		const activeWatcher = watcher;
@@ -110,7 +123,11 @@ export class ConsumerLog {
 			return;
 
 		this.period.left--;
-		if (previous === undefined) this.#clientsVersion++;
+		if (previous === undefined) {
+			this.#clientsVersion++;
+			this.onNewClient?.();
+		}
+
 		this.#lookups.set(key, {
 			Kind: "dns",
 			Client: "",
@@ -135,6 +152,29 @@ export class ConsumerLog {
 	/** Extends the validity of a tool's announcement. See `ToolList.renew`. */
 	renew(stamp: string, owner: string): boolean {
 		return this.#tools.renew(stamp, owner);
+	}
+
+	/**
+	 * Keeps a tool listed while its request is open, and resolves when the next renewal is due. Returns false if the tool
+	 * must announce itself again. A tool has one such request, so a new one ends the previous one.
+	 */
+	async holdRenewal(stamp: string, owner: string, signal: EndSignal): Promise<boolean> {
+		if (signal.aborted || !this.#tools.renew(stamp, owner, holdMs)) return false;
+
+		const key = `${owner}\n${stamp}`;
+		const ended = new AbortController();
+		this.#holds.get(key)?.abort();
+		this.#holds.set(key, ended);
+		signal.addEventListener("abort", () => ended.abort());
+
+		await pause(holdMs, this.#clock, ended.signal);
+		if (this.#holds.get(key) !== ended) return false;
+		this.#holds.delete(key);
+		if (!signal.aborted) return this.#tools.renew(stamp, owner);
+
+		this.#tools.disconnect(stamp, owner);
+		this.onToolChanged?.();
+		return false;
 	}
 
 	get toolsExpireAtMs(): number {

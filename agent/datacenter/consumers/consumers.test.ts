@@ -208,3 +208,36 @@ it("the leader extends only the report that a renewal names", async () => {
 	clock.advance(5_000);
 	expect((await endpoints.consumers?.tools(read))?.value).toHaveLength(1);
 });
+
+it("keeps a tool with a held renewal through its updates, and notices within 30 seconds that it hangs", async () => {
+	const clock = new FakeClock();
+	const log = new ConsumerLog(clock, "n1");
+	const StartedAt = new Date(0).toISOString();
+	const tool = { Name: "tool", ID: "1", Host: "", Version: "", StartedAt, Ready: true, Files: [], ValidMs: 5_000 };
+	const countAfter = (ms: number) => clock.advanceAsync(ms).then(() => log.tools().length);
+
+	// A proxy closes the first request only after the tool has sent the second one.
+	const cutOff = new AbortController();
+	log.recordAnnouncement({ ...tool, Summary: "first" }, "127.0.0.1");
+	const first = log.holdRenewal("1-0", "", cutOff.signal);
+	const second = log.holdRenewal("1-0", "", new AbortController().signal);
+	cutOff.abort();
+	log.recordAnnouncement({ ...tool, Summary: "second" }, "127.0.0.1");
+
+	expect([await countAfter(24_000), await countAfter(5_900), await countAfter(200)]).toEqual([1, 1, 0]);
+	expect([await first, await second, await log.holdRenewal("1-0", "", cutOff.signal)]).toEqual([false, true, false]);
+});
+
+it("does not count new traffic figures as a change of a tool's state", () => {
+	const log = new ConsumerLog(new FakeClock(), "n1");
+	const announce = (Requests: number, State: "ok" | "down") => {
+		const Traffic = { Requests, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
+		const Instances = [{ ID: "a", Node: "n1", Address: "", State: "ready", Problem: "", Traffic } as const];
+		const route = { Address: "a.test", Service: "a", State, Ready: 1, Total: 1, Problems: [], Options: [] };
+		const Routes = [{ ...route, Traffic, Instances, ServedAt: String(Requests) }];
+		const tool = { Name: "tool", ID: "1", Host: "", Version: "", StartedAt: "", Ready: true, Summary: "", Files: [] };
+		log.recordAnnouncement({ ...tool, Routes }, "127.0.0.1");
+		return [log.toolsVersion, log.toolsStateVersion].join();
+	};
+	expect([announce(0, "ok"), announce(1, "ok"), announce(1, "down")]).toEqual(["1,1", "2,1", "3,2"]);
+});

@@ -8,6 +8,8 @@ import { completeTool, estimateClockOffset, shiftChanges, truncateText } from ".
  */
 const validMsMin = 1_000;
 const validMsMax = 30_000;
+/** A tool whose held renewal was cut off stays listed for this long, so that it can announce itself again. */
+const reconnectMs = 3_000;
 /** A balancer or registrator that stops reporting is listed as silent for this long, unless another one replaces it. */
 const silentRetentionMs = 5 * 60_000;
 /**
@@ -41,6 +43,8 @@ interface Entry {
 	readonly lastMs: number;
 	/** The monotonic time at which the entry expires. */
 	readonly untilMs: number;
+	/** How long an announcement or a renewal is valid. */
+	readonly validMs: number;
 }
 
 /**
@@ -53,6 +57,8 @@ export class ToolList {
 	readonly #entries = new Map<string, Entry>();
 	/** Changes when a tool appears, changes or disappears. */
 	version = 0;
+	/** Changes with `version`, except when only the traffic figures of routes have changed. */
+	stateVersion = 0;
 
 	constructor(clock: Clock, node: string) {
 		this.#clock = clock;
@@ -90,11 +96,18 @@ export class ToolList {
 		if (tool === undefined) return "incomplete";
 
 		if (existing === undefined && this.#entries.size >= toolsMax && !this.#makeRoom(owner)) return "too-many-tools";
-		if (!isDeepStrictEqual(existing?.tool, tool)) this.version++;
+		if (!isDeepStrictEqual(existing?.tool, tool)) {
+			this.version++;
+			if (existing === undefined || !isDeepStrictEqual(withoutTraffic(existing.tool), withoutTraffic(tool)))
+				this.stateVersion++;
+		}
 
 		const nowMs = this.#clock.monotonicMs();
-		const untilMs = nowMs + Math.min(Math.max(validMs, validMsMin), validMsMax);
-		const times = { firstMs: existing?.firstMs ?? nowMs, lastMs: nowMs, untilMs };
+		const boundedValidMs = Math.min(Math.max(validMs, validMsMin), validMsMax);
+		// A held renewal of the same process may have extended the entry further.
+		const isSameProcess = existing?.isSilent === false && existing.tool.StartedAt === tool.StartedAt;
+		const untilMs = Math.max(nowMs + boundedValidMs, isSameProcess ? existing.untilMs : 0);
+		const times = { firstMs: existing?.firstMs ?? nowMs, lastMs: nowMs, untilMs, validMs: boundedValidMs };
 		this.#entries.set(key, { tool, owner, clockMs, clockOffsetMs, role: detectRole(tool), isSilent: false, ...times });
 		return "stored";
 	}
@@ -102,9 +115,18 @@ export class ToolList {
 	/**
 	 * Keeps a tool in the list without a new announcement. `stamp` is `ID-START`: the tool's ID and its start time in
 	 * Unix milliseconds. Returns false if the tool must announce itself again, because its entry has expired or has a
-	 * different owner.
+	 * different owner. `heldMs` is the time for which the response to the renewal is held back.
 	 */
-	renew(stamp: string, owner: string): boolean {
+	renew(stamp: string, owner: string, heldMs = 0): boolean {
+		return this.#expireIn(stamp, owner, ({ validMs }) => Math.min(heldMs + validMs, validMsMax));
+	}
+
+	/** Lets a tool expire soon, because the connection of its held renewal has closed. */
+	disconnect(stamp: string, owner: string): void {
+		this.#expireIn(stamp, owner, () => reconnectMs);
+	}
+
+	#expireIn(stamp: string, owner: string, remainingMs: (entry: Entry) => number): boolean {
 		const nowMs = this.#clock.monotonicMs();
 		const found = [...this.#entries].filter(
 			([, entry]) => entry.owner === owner && `${entry.tool.ID}-${Date.parse(entry.tool.StartedAt)}` === stamp,
@@ -114,7 +136,7 @@ export class ToolList {
 		if (key === undefined || entry === undefined || isAmbiguous) return false;
 		if (entry.isSilent || nowMs > entry.untilMs) return false;
 
-		this.#entries.set(key, { ...entry, lastMs: nowMs, untilMs: nowMs + entry.untilMs - entry.lastMs });
+		this.#entries.set(key, { ...entry, lastMs: nowMs, untilMs: nowMs + remainingMs(entry) });
 		return true;
 	}
 
@@ -131,6 +153,7 @@ export class ToolList {
 			if (nowMs <= untilMs && !(isSilent && this.#isReplaced(entry))) continue;
 
 			this.version++;
+			this.stateVersion++;
 			const shouldWarn = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= lastMs + silentRetentionMs;
 			if (shouldWarn && !this.#isReplaced(entry)) {
 				const tool = toSilentTool(entry.tool, role);
@@ -165,6 +188,14 @@ export class ToolList {
 		const ownerCount = keysByOwner.get(owner)?.length ?? 0;
 		return largestGroup.length > ownerCount + 1 && this.#entries.delete(largestGroup.at(-1) ?? "");
 	}
+}
+
+function withoutTraffic({ Routes, ...tool }: Tool) {
+	const routes = Routes?.map(({ Traffic: _traffic, ServedAt: _servedAt, Instances, ...route }) => ({
+		...route,
+		Instances: Instances.map(({ Traffic: _, ...instance }) => instance),
+	}));
+	return { ...tool, routes };
 }
 
 function detectRole({ Name, Routes }: Tool): Entry["role"] {

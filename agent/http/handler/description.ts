@@ -43,6 +43,7 @@ export const parameters = {
 	],
 	global: ["flag", "include all datacenters"],
 	hash: ["string", "wait until the content's hash differs from this one"],
+	hold: ["flag", "respond to a renewal only when the next one is due"],
 	id: ["string", "ID of the server"],
 	index: ["integer", "wait until X-Consul-Index exceeds this value; for kv-undo, the index of the change"],
 	key: ["string", "a key, or a key prefix"],

@@ -50,7 +50,9 @@ export const consumerRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/disco/announce",
-		about: { PUT: { summary: "Report the state of a tool, which is shown for up to 30 seconds", query: ["renew"] } },
+		about: {
+			PUT: { summary: "Report the state of a tool, which is shown for up to 30 seconds", query: ["renew", "hold"] },
+		},
 		isQuick: true,
 		bodyBytesMax: announcementBytesMax,
 		methods: { PUT: { permission: "filtered", handle: announce, body: announcementBody } },
@@ -102,13 +104,20 @@ function parseSubject({ query }: ApiRequest): Use {
 	return subject;
 }
 
-/** Records a tool's announcement. With `?renew`, extends an earlier announcement instead, so that no body is needed. */
-function announce(request: ApiRequest, { consumers: log, config }: Context): Reply {
+/**
+ * Records a tool's announcement. With `?renew`, extends an earlier announcement instead, so that no body is needed.
+ * With `?hold` as well, the response waits until the next renewal is due.
+ */
+function announce(request: ApiRequest, { consumers: log, config }: Context): Reply | Promise<Reply> {
 	const { accessorId } = request.caller;
 	const isAnonymous = accessorId === anonymousToken.accessorId;
 	const owner = isAnonymous ? "" : accessorId;
 
 	const renewed = request.query.first("renew");
+	if (renewed !== undefined && log !== undefined && request.query.has("hold")) {
+		const held = log.holdRenewal(renewed, owner, request.signal());
+		return held.then((isListed) => (isListed ? empty(200, { "X-Disco-Renewable": "held" }) : unknownAnnouncement()));
+	}
 	if (renewed !== undefined) return log?.renew(renewed, owner) ? empty() : unknownAnnouncement();
 
 	const announcement = toAnnouncement(
@@ -123,7 +132,10 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	const outcome = log?.recordAnnouncement(announcement, request.clientAddress(), owner);
 	if (outcome === "too-many-tools") return plainText(429, "This agent has reached its limit of announced tools");
 	if (outcome === "incomplete") return unknownAnnouncement();
-	return empty(200, { "X-Disco-Renewable": "true", "X-Disco-Updatable": "true" });
+
+	// A held renewal needs a connection of its own, which could be the one that a client's limit leaves for its queries.
+	const renewable = config.connectionsPerClientMax ? "true" : "held";
+	return empty(200, { "X-Disco-Renewable": renewable, "X-Disco-Updatable": "true" });
 }
 
 function unknownAnnouncement(): Reply {
