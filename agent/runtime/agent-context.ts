@@ -1,4 +1,4 @@
-import type { Clock, Random } from "../../lib/env/index.ts";
+import type { Activity, Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
@@ -19,6 +19,11 @@ export interface AgentContext {
 	/** The agent's own tokens. Read them on every use, because they can change. */
 	readonly tokens: AgentTokens;
 	readonly clock: Clock;
+	/**
+	 * Wakes the agent's chores. Its events are a change of the state, of a member, of the leadership, of a tool or of the
+	 * configuration, and a warning in the log.
+	 */
+	readonly activity: Activity;
 	readonly random: Random;
 	/** Records which programs use this agent. Undefined with `-compat`. */
 	readonly consumers: ConsumerLog | undefined;

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, pause, untilNextTickMs } from "../../lib/env/index.ts";
+import { type Activity, type Clock, pause } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
@@ -31,6 +31,7 @@ interface Dependencies {
 	readonly endpoints: () => Endpoints;
 	readonly isLeader: () => boolean;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly logger: Logger;
 }
 
@@ -39,7 +40,7 @@ interface Dependencies {
  * Only the current leader runs them, so that the checks do not depend on any one machine. Returns a function that stops
  * them.
  */
-export function checkExternalServices({ endpoints, isLeader, clock, logger }: Dependencies): () => void {
+export function checkExternalServices({ endpoints, isLeader, clock, activity, logger }: Dependencies): () => void {
 	const controller = new AbortController();
 	const { signal } = controller;
 	setMaxListeners(2 * concurrentProbesMax, signal);
@@ -48,12 +49,13 @@ export function checkExternalServices({ endpoints, isLeader, clock, logger }: De
 		await pause(intervalMs, clock, signal);
 
 		while (!signal.aborted) {
-			if (isLeader()) {
-				await checkAll(endpoints(), signal).catch((error: unknown) => {
-					if (!signal.aborted) logger.warn("failed to check the hosts outside Docker", { error: errorMessage(error) });
-				});
+			let hasWork = true;
+			try {
+				hasWork = isLeader() && (await checkAll(endpoints(), signal));
+			} catch (error) {
+				if (!signal.aborted) logger.warn("failed to check the hosts outside Docker", { error: errorMessage(error) });
 			}
-			await pause(untilNextTickMs(intervalMs, clock), clock, signal);
+			await activity.waitForTick(intervalMs, signal, { hasWork });
 		}
 	}
 
@@ -62,10 +64,13 @@ export function checkExternalServices({ endpoints, isLeader, clock, logger }: De
 	return () => controller.abort();
 }
 
-/** Probes every service on the external node, and writes the statuses that have changed to the catalog. */
-async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Promise<void> {
+/**
+ * Probes every service on the external node, and writes the statuses that have changed to the catalog. Returns whether
+ * there is such a service.
+ */
+async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Promise<boolean> {
 	const { value: found } = await catalog.node(externalNode, readOptions);
-	if (found === undefined) return;
+	if (found === undefined) return false;
 
 	const { node, id, address, datacenter, taggedAddresses, meta } = found.node;
 	const nodeFields = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
@@ -96,4 +101,5 @@ async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Pr
 		for (const service of queue) await check(service);
 	};
 	await Promise.all(Array.from({ length: concurrentProbesMax }, worker));
+	return found.services.length > 0;
 }

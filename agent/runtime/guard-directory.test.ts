@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
+import { Activity } from "../../lib/env/index.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
@@ -30,6 +31,7 @@ async function setUp(registrationCount = 0) {
 		saveRegistrations: async () => void calls.push("save"),
 		onTakenOver: () => void calls.push("taken"),
 		clock,
+		activity: new Activity(clock),
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});
 

@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { afterAbout, type Clock, type Disk, type Timer } from "../../lib/env/index.ts";
+import type { Activity, Clock, Disk, Timer } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DirectoryLock } from "./directory-lock.ts";
@@ -50,6 +50,7 @@ export interface GuardDependencies {
 	/** Called when another agent has taken over the directory. This agent must then stop. */
 	readonly onTakenOver: () => void;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly logger: Logger;
 }
 
@@ -62,7 +63,7 @@ export function guardDataDir(deps: GuardDependencies): {
 	readonly check: () => Promise<void>;
 	readonly stop: () => void;
 } {
-	const { dir, lock, disk, clock, logger } = deps;
+	const { dir, lock, disk, clock, activity, logger } = deps;
 	const contents = new Map<string, Uint8Array>();
 	let device: number | undefined;
 	let lastError = "";
@@ -170,13 +171,17 @@ export function guardDataDir(deps: GuardDependencies): {
 
 		// `repeats` is 0 right after a change, so the periodic condition covers the first of the two runs.
 		const isDue = lastFingerprint.repeats === 1 || lastFingerprint.repeats % checksPerFullRead === 0;
-		const hasOpenProblem = wasMissing || lastError !== "";
-		if (isDue || hasOpenProblem) await check();
+		if (isDue || hasOpenProblem()) await check();
+	}
+
+	function hasOpenProblem(): boolean {
+		return wasMissing || lastError !== "";
 	}
 
 	function checkAndReschedule(): void {
 		void checkIfChanged().finally(() => {
-			if (!isStopped) timer = afterAbout(checkIntervalMs, clock, checkAndReschedule);
+			const hasWork = lastFingerprint.repeats === 0 || hasOpenProblem();
+			if (!isStopped) timer = activity.afterTick(checkIntervalMs, checkAndReschedule, { hasWork });
 		});
 	}
 

@@ -89,6 +89,7 @@ function createEndpoints(
 		protection,
 		quota: core.capacity.quota,
 		clock: commonClock,
+		activity: deps.activity,
 		isClockCompared: commonClock.isCompared,
 		random,
 		logger: logger.named("agent.server"),

@@ -17,7 +17,7 @@ import { allowAll } from "../security/policy/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { AgentShutdown } from "./agent-shutdown.ts";
 import { openAudit } from "./audit/index.ts";
-import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
+import { aliveServers, dependsOnOthers, serversInDatacenter } from "./cluster/index.ts";
 import { containerHttpAddresses } from "./container-listeners.ts";
 import { clusterActions } from "./credentials/stages/index.ts";
 import { startHandlers } from "./handlers.ts";
@@ -139,7 +139,7 @@ function openVerdict(
 	deps: HttpDependencies,
 	notifyFailures: () => readonly string[],
 ): ComputeVerdict {
-	const { config, active, consumers, metrics, clock, logger, opened } = context;
+	const { config, active, consumers, metrics, clock, activity, logger, opened } = context;
 	const { server } = deps.datacenter;
 	const readKeys = createOwnKeysReader(context, deps.datacenter);
 
@@ -159,7 +159,7 @@ function openVerdict(
 	});
 	if (server === undefined) return computeVerdict;
 
-	const recordIncidents = createIncidentRecorder({
+	const incidents = createIncidentRecorder({
 		readKeys,
 		endpoints: () => server.unguardedEndpoints(),
 		clock,
@@ -174,11 +174,12 @@ function openVerdict(
 		const reader = { endpoints: server.unguardedEndpoints(), token: "", permissions: allowAll, mayReadAgent: true };
 		const result = await computeVerdict({ ...reader, datacenter: "", withRoutes: true });
 		// Do not await the write, because it must not delay the metrics.
-		if (!isFollower() && consumers !== undefined) void recordIncidents(result);
+		if (!isFollower() && consumers !== undefined) void incidents.record(result);
 		return result;
 	};
 
-	opened.push(countProblems({ verdict, metrics, clock, logger: logger.named("agent") }));
+	const hasWork = () => incidents.hasIncidents() || dependsOnOthers(config, deps.datacenter.members());
+	opened.push(countProblems({ verdict, hasWork, metrics, clock, activity, logger: logger.named("agent") }));
 	return computeVerdict;
 }
 

@@ -60,7 +60,7 @@ export async function openOwnDatacenter(
 		readonly isBehind: boolean;
 	},
 ): Promise<OwnDatacenter> {
-	const { config, active, nodeId, tokens, clock, random, metrics, logger, opened } = context;
+	const { config, active, nodeId, tokens, clock, activity, random, metrics, logger, opened } = context;
 	const { rpcTls } = deps;
 	const countMember = countMemberEvents(metrics, clock);
 	const eventListeners = new Set<(event: UserEvent) => void>();
@@ -99,6 +99,7 @@ export async function openOwnDatacenter(
 	const server = config.server
 		? await startServer({
 				...sharedDeps,
+				activity,
 				onActions,
 				onUnusable: deps.onUnusable,
 				wrapServed: deps.wrapServed,
@@ -141,10 +142,14 @@ export async function openOwnDatacenter(
 					identity.gossipKey === key ? identity : { ...identity, gossipKey: key },
 				);
 		},
-		onWanChange: () => server?.datacenters.serversChanged(),
+		onWanChange: () => {
+			activity.notify();
+			server?.datacenters.serversChanged();
+		},
 		onUserEvent: (event) => endpoints.event?.receive(event),
 		onActions,
 		onMember: (member, hasExpired) => {
+			activity.notify();
 			countMember(member);
 			server?.cluster.memberChanged(member, hasExpired);
 		},

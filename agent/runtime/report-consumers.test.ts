@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { ToolChange } from "../../lib/api/index.ts";
+import { Activity } from "../../lib/env/index.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { ConsumerLog, encodeRenewal } from "../datacenter/consumers/index.ts";
@@ -35,6 +36,8 @@ function start(build: string, failure?: string, refusesRenewals = false) {
 		clock,
 		logger: silentLogger,
 		token: () => "",
+		isLeader: () => false,
+		activity: new Activity(clock),
 		endpoints: { consumers: { report } } as unknown as Endpoints,
 		members: () => [{ tags: { role: "consul", build } }],
 	});
@@ -139,6 +142,8 @@ it("sends each change and client once, and everything to a new or older leader",
 		clock,
 		logger: silentLogger,
 		token: () => "",
+		isLeader: () => false,
+		activity: new Activity(clock),
 		endpoints: { consumers: { report } } as unknown as Endpoints,
 		members: () => [{ tags: { role: "consul", build: "1.14.4:0.6.0:disco" } }],
 	});

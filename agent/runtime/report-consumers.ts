@@ -1,5 +1,5 @@
 import type { Tool } from "../../lib/api/index.ts";
-import { type Clock, untilNextTickMs } from "../../lib/env/index.ts";
+import type { Activity, Clock } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { toUpdate } from "../../lib/tools/state-update.ts";
@@ -60,16 +60,20 @@ export function reportConsumers(deps: {
 	readonly node: string;
 	readonly endpoints: Endpoints;
 	readonly members: () => readonly Pick<AgentMemberRecord, "tags">[];
+	/** Returns whether this agent is the leader, and thus reports to itself. */
+	readonly isLeader: () => boolean;
 	readonly token: () => string;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly logger: Logger;
 }): () => void {
-	const { log, node, endpoints, members, token, clock, logger } = deps;
+	const { log, node, endpoints, members, isLeader, token, clock, activity, logger } = deps;
 	const startMs = clock.monotonicMs();
 
 	/** The last report about clients, and the last report about tools. */
 	let lastClientsReport = { version: 0, count: 0, atMs: startMs };
-	let lastToolsReport = { version: 0, atMs: startMs };
+	let lastToolsReport = { version: 0, validMs: 0, atMs: startMs };
+	let toolsStateVersion = 0;
 	let prunedAtMs = startMs;
 	let notBeforeMs = 0;
 	let isStopped = false;
@@ -85,35 +89,47 @@ export function reportConsumers(deps: {
 	let isTickSoon = false;
 	let timer = clock.after(tickMs, tick);
 
+	log.onNewClient = () => activity.notify();
 	log.onToolChanged = () => {
+		wakeChoresIfToolsChanged();
 		if (isTickSoon || isStopped) return;
 		isTickSoon = true;
 		timer.cancel();
 		timer = clock.after(toolsDelayMs, tick);
 	};
 
+	/** New traffic figures are reported to the leader, but are no event, because one visitor would keep the agent awake. */
+	function wakeChoresIfToolsChanged(): void {
+		if (log.toolsStateVersion !== toolsStateVersion) activity.notify();
+		toolsStateVersion = log.toolsStateVersion;
+	}
+
 	function tick(): void {
 		isTickSoon = true;
 		const nowMs = clock.monotonicMs();
 		pruneIfDue(nowMs);
 
-		const toolsRepeatMs = toolsRepeatIntervalMs(log.tools());
+		// No election or partition can come between the leader and its own report, so that is never urgent.
+		const tools = log.tools();
+		const toolsRepeatMs = isLeader() ? repeatMs : toolsRepeatIntervalMs(tools);
+		// The tools stay valid for three intervals, so that one missed report does not make them expire.
+		const validMs = 3 * toolsRepeatMs;
+
+		wakeChoresIfToolsChanged();
 		const { toolsVersion } = log;
-		const { isDue, mayRenew, withClients, areClientsOutdated } = planReport(nowMs, toolsRepeatMs);
+		const { isDue, mayRenew, withClients, areClientsOutdated } = planReport(nowMs, toolsRepeatMs, validMs);
 
 		const send = async () => {
 			if (!isDue) return;
 			if (mayRenew && (await renew(nowMs))) return;
 
-			// The tools stay valid for three intervals, so that one missed report does not make them expire.
-			const validMs = 3 * toolsRepeatMs;
 			if (updatable !== undefined) {
 				const outcome = await report(nowMs, withClients && areClientsOutdated, validMs);
 				if (outcome !== "incomplete") return;
 			}
 			await report(nowMs, withClients, validMs);
 		};
-		void send().finally(() => schedule(log.toolsVersion !== toolsVersion));
+		void send().finally(() => schedule(log.toolsVersion !== toolsVersion, toolsRepeatMs));
 	}
 
 	function pruneIfDue(nowMs: number): void {
@@ -124,14 +140,17 @@ export function reportConsumers(deps: {
 	}
 
 	/** Decides whether a report is due, whether a renewal can replace it, and whether it includes the clients. */
-	function planReport(nowMs: number, toolsRepeatMs: number) {
+	function planReport(nowMs: number, toolsRepeatMs: number, validMs: number) {
 		const sinceClientsReportMs = nowMs - lastClientsReport.atMs;
 		const clientsPauseMs = Math.min(lastClientsReport.count * pauseMsPerEntry, repeatMs);
 		const maySendClients = sinceClientsReportMs >= clientsPauseMs;
-		const areClientsOutdated = log.clientsVersion !== lastClientsReport.version || sinceClientsReportMs >= repeatMs;
+		const areClientsOutdated =
+			log.clientsVersion !== lastClientsReport.version || sinceClientsReportMs >= repeatMs - toleranceMs;
 		const areClientsDue = maySendClients && areClientsOutdated;
 
-		const haveToolsChanged = log.toolsVersion !== lastToolsReport.version;
+		// A renewal keeps the validity of the last report, so another validity needs a new report.
+		const isValidityOutdated = log.toolsVersion > 0 && validMs !== lastToolsReport.validMs;
+		const haveToolsChanged = log.toolsVersion !== lastToolsReport.version || isValidityOutdated;
 		const areToolsDue = haveToolsChanged || nowMs - lastToolsReport.atMs >= toolsRepeatMs - toleranceMs;
 
 		// Version 0 means that no program has used this agent yet.
@@ -148,11 +167,20 @@ export function reportConsumers(deps: {
 
 	// Schedules the next tick. It comes early if the tools changed during the last report, or if one of them is about to
 	// expire.
-	function schedule(toolsChanged: boolean): void {
+	function schedule(toolsChanged: boolean, toolsRepeatMs: number): void {
 		if (isStopped) return;
 
-		isTickSoon = toolsChanged || log.toolsExpireAtMs - clock.monotonicMs() < tickMs;
-		timer = clock.after(isTickSoon ? toolsDelayMs : untilNextTickMs(tickMs, clock), tick);
+		const nowMs = clock.monotonicMs();
+		isTickSoon = toolsChanged || log.toolsExpireAtMs - nowMs < tickMs;
+		if (isTickSoon) {
+			timer = clock.after(toolsDelayMs, tick);
+			return;
+		}
+
+		const hasWork = log.toolsVersion !== lastToolsReport.version || log.clientsVersion !== lastClientsReport.version;
+		const repeatAtMs = Math.min(lastClientsReport.atMs + repeatMs, lastToolsReport.atMs + toolsRepeatMs) + toleranceMs;
+		const dueAtMs = log.version > 0 ? Math.min(repeatAtMs, log.toolsExpireAtMs) : Number.POSITIVE_INFINITY;
+		timer = activity.afterTick(tickMs, tick, { hasWork, dueInMs: dueAtMs - nowMs });
 	}
 
 	/** Extends the last report. Returns false if the leader needs a full report instead. */
@@ -191,7 +219,7 @@ export function reportConsumers(deps: {
 
 			renewal = encodeRenewal(list.SentMs);
 			if (withClients) lastClientsReport = { ...lastClientsReport, version: clientsVersion };
-			lastToolsReport = { version: toolsVersion, atMs: nowMs };
+			lastToolsReport = { version: toolsVersion, validMs, atMs: nowMs };
 			return "stored";
 		} catch (error) {
 			const message = errorMessage(error);

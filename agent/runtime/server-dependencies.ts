@@ -1,5 +1,5 @@
 import type { Trace } from "../../lib/api/index.ts";
-import type { Clock, Network, Random } from "../../lib/env/index.ts";
+import type { Activity, Clock, Network, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
@@ -26,6 +26,7 @@ export interface ServerDependencies {
 	/** Returns the gossip pool, or undefined while it is not open. */
 	readonly pool: () => LanPool | undefined;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly random: Random;
 	/** The network for connections to servers of this datacenter. */
 	readonly network: Network;

@@ -1,4 +1,4 @@
-import type { Clock, Random } from "../../lib/env/index.ts";
+import type { Activity, Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
 import {
@@ -53,6 +53,8 @@ interface ServerEndpointsOptions {
 	readonly store: StateStore;
 	readonly log: ReplicatedLog<CommandResult>;
 	readonly clock: Clock;
+	/** Must be notified of each change of the store. Without it, the chores never sleep. */
+	readonly activity?: Activity;
 	/** Returns whether this server's clock has been compared with the other servers' clocks (default: true). */
 	readonly isClockCompared?: () => boolean;
 	readonly random: Random;
@@ -186,6 +188,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			settings,
 			datacenter,
 			clock,
+			activity: options.activity,
 			random,
 			logger,
 			isClockCompared: options.isClockCompared ?? (() => true),

@@ -74,10 +74,13 @@ export interface RunningServer extends ServerCore {
  * with `LOG_*`, `PEERS_INVALID`, `ADDRESS_IN_USE` or `ADDRESS_NOT_AVAILABLE`.
  */
 export async function startServer(deps: ServerDependencies): Promise<RunningServer> {
-	const { config, tokens, clock, metrics, logger, opened } = deps;
+	const { config, tokens, clock, activity, metrics, logger, opened } = deps;
 	const self = { id: deps.nodeId, address: hostPort(config.advertiseAddress, config.ports.server) };
 
 	const engine = await startEngine(deps, self);
+	engine.store.onActivity(() => activity.notify());
+	engine.leadership?.observe(() => activity.notify());
+
 	const core = openCore(deps, { self, engine, endpoints: () => local.current() });
 	const { cluster } = core;
 
@@ -90,7 +93,13 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	const { consumers, kv } = local.current();
 	const isLeader = () => engine.log.state().role === "leader";
 	opened.push(
-		checkExternalServices({ endpoints: local.current, isLeader, clock, logger: logger.named("agent.server") }),
+		checkExternalServices({
+			endpoints: local.current,
+			isLeader,
+			clock,
+			activity,
+			logger: logger.named("agent.server"),
+		}),
 	);
 	if (consumers !== undefined) {
 		opened.push(traceChanges({ consumers, isLeader, metrics, send: deps.sendTraces, clock: commonClock, logger }));
@@ -196,7 +205,7 @@ function openCore(
 		endpoints,
 	}: { readonly self: Self; readonly engine: StateEngine; readonly endpoints: () => Endpoints },
 ): ServerCore {
-	const { config, clock, network, metrics, logger, opened } = deps;
+	const { config, clock, activity, network, metrics, logger, opened } = deps;
 
 	const cluster = openCluster({
 		config,
@@ -206,6 +215,7 @@ function openCore(
 		forceLeave: async (name) => deps.pool()?.forceLeave(name, { prune: false }),
 		endpoints,
 		clock,
+		activity,
 		network,
 		logger: logger.named("agent.server"),
 	});
@@ -222,7 +232,7 @@ function openCore(
 	opened.push(() => datacenters.close());
 
 	const members = () => deps.pool()?.members() ?? [];
-	const capacity = watchCapacity({ config, engine, members, metrics, clock, logger: logger.named("agent.server") });
+	const capacity = watchCapacity({ config, engine, members, metrics, activity, logger: logger.named("agent.server") });
 	opened.push(capacity.close);
 
 	return { engine, cluster, datacenters, capacity };

@@ -1,4 +1,4 @@
-import { uuid } from "../../lib/env/index.ts";
+import { Activity, uuid } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { createMetrics } from "../../lib/metrics/index.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
@@ -123,6 +123,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Cl
 		nodeId,
 		tokens,
 		clock: nodeClock,
+		activity: createActivity(active, logger, closers),
 		random: nodeRandom,
 		consumers: config.compat ? undefined : new ConsumerLog(nodeClock, config.nodeName),
 		metrics,
@@ -199,6 +200,17 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Cl
 		gaveUp,
 		close: shutdown.close,
 	};
+}
+
+/** Creates the agent's `Activity` with the events that all agents have. The other components add their own. */
+function createActivity(active: ActiveConfig, logger: Logger, closers: Closer[]): Activity {
+	const activity = new Activity(nodeClock);
+	active.onReload(() => () => activity.notify());
+
+	// A failure that changes no state, such as a failed write, is at least logged.
+	const untap = logger.tap?.({ level: "warn", json: false }, () => activity.notify());
+	closers.push(() => untap?.());
+	return activity;
 }
 
 /**
@@ -341,7 +353,7 @@ async function lockDataDir(config: RuntimeConfig, logger: Logger, closers: Close
 
 /** Restores files that are deleted from the data directory while the agent is running. */
 function startDataDirGuard(
-	{ clock, logger, opened: closers }: AgentContext,
+	{ clock, activity, logger, opened: closers }: AgentContext,
 	{ path, lock }: DataDirectory,
 	parts: { readonly local: RunningLocalAgent; readonly datacenter: OwnDatacenter; readonly onTakenOver: () => void },
 ): void {
@@ -355,6 +367,7 @@ function startDataDirGuard(
 		saveRegistrations: local.saveAgain,
 		onTakenOver,
 		clock,
+		activity,
 		logger: logger.named("agent"),
 	});
 
@@ -420,8 +433,8 @@ function registerMetrics(
 
 /** Periodically reports to the leader which programs use this agent. */
 function startConsumerReports(
-	{ consumers, config, tokens, clock, logger, opened: closers }: AgentContext,
-	{ endpoints, members }: OwnDatacenter,
+	{ consumers, config, tokens, clock, activity, logger, opened: closers }: AgentContext,
+	{ endpoints, members, server }: OwnDatacenter,
 ): void {
 	if (consumers === undefined) return;
 
@@ -431,8 +444,10 @@ function startConsumerReports(
 		node,
 		endpoints,
 		members,
+		isLeader: () => server !== undefined && server.engine.leadership?.isLeader() !== false,
 		token: tokens.forAgent,
 		clock,
+		activity,
 		logger: logger.named("agent"),
 	};
 	closers.push(reportConsumers(parts));
@@ -440,7 +455,7 @@ function startConsumerReports(
 
 /** Periodically writes this node's network coordinate to the catalog. */
 function startCoordinates(
-	{ config, tokens, clock, random, opened: closers }: AgentContext,
+	{ config, tokens, clock, activity, random, opened: closers }: AgentContext,
 	{ endpoints, pool }: OwnDatacenter,
 ): void {
 	if (pool === undefined || !config.coordinates) return;
@@ -452,6 +467,7 @@ function startCoordinates(
 		endpoints,
 		token: tokens.forAgent,
 		clock,
+		activity,
 		random,
 	});
 

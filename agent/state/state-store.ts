@@ -129,6 +129,13 @@ export class StateStore extends StateReads {
 		this.watches.onChange = listener;
 	}
 
+	/** Like `listen`, but ignores network coordinates, which keep changing in a cluster that is otherwise idle. */
+	onActivity(listener: () => void): void {
+		this.watches.onActivity = (kind, name) => {
+			if (kind !== "table" || name !== "coordinates") listener();
+		};
+	}
+
 	/** Like `listen`, but reports the names of services whose instances or checks change. */
 	onServiceChange(listener: ((name: string) => void) | undefined): void {
 		this.watches.onServiceChange = listener;

@@ -89,6 +89,8 @@ export class Watches {
 	#held: (() => void)[] | undefined;
 	/** Called for each change. The HTTP API sets this to invalidate its cached responses. */
 	onChange: ChangeListener | undefined;
+	/** Called for each change, like `onChange`. The agent sets this to wake its chores. */
+	onActivity: ChangeListener | undefined;
 	/** Called during a write with the lowercase name of each service whose instances or checks change. */
 	onServiceChange: ((name: string) => void) | undefined;
 
@@ -141,6 +143,7 @@ export class Watches {
 
 		this.#changes++;
 		this.onChange?.(kind, name);
+		this.onActivity?.(kind, name);
 		if (kind === "service") this.onServiceChange?.(name);
 
 		const topic = this.#topics.get(`${kind}:${name}`);
@@ -170,6 +173,7 @@ export class Watches {
 	treeDeleted(tree: DeletedTree): void {
 		this.#changes++;
 		this.onChange?.("all", "");
+		this.onActivity?.("all", "");
 
 		for (const topic of this.#topics.values()) {
 			const isDeletedKey = topic.name.startsWith(keyTopicPrefix) && tree.has(topic.name.slice(keyTopicPrefix.length));
@@ -190,6 +194,7 @@ export class Watches {
 	allChanged(): void {
 		this.#changes++;
 		this.onChange?.("all", "");
+		this.onActivity?.("all", "");
 
 		for (const topic of this.#topics.values()) this.#enqueue(topic.waiters);
 		this.#topics.clear();

@@ -16,11 +16,20 @@ const host = "127.0.0.1";
  */
 export type Replies = Record<string, unknown>;
 
+interface AgentOptions {
+	readonly hostName?: string;
+	readonly args?: readonly string[];
+	readonly env?: Readonly<Record<string, string>>;
+}
+
 /**
  * Starts the agent `n1` inside this process, until the test ends. The tested code uses `address` or `client`, where
  * `replies` can describe states that would need a cluster. The test itself uses `direct`.
  */
-export async function startEmbeddedAgent(replies: Replies = {}) {
+export async function startEmbeddedAgent(
+	replies: Replies = {},
+	{ hostName = "n1", args = [], env = {} }: AgentOptions = {},
+) {
 	const port = await freePort(host);
 	const ports = [
 		`-http-port=${port}`,
@@ -28,7 +37,7 @@ export async function startEmbeddedAgent(replies: Replies = {}) {
 		`-serf-lan-port=${await freePort(host)}`,
 	];
 	const unused = ["-dns-port=-1", "-serf-wan-port=-1", "-grpc-port=-1"];
-	const config = loadAgentConfig(["-dev", `-bind=${host}`, ...ports, ...unused], { hostName: "n1", env: {} });
+	const config = loadAgentConfig(["-dev", `-bind=${host}`, ...ports, ...unused, ...args], { hostName, env });
 	if (config === undefined) throw new Error("unreachable: the arguments do not include -help");
 	const agent = await startAgent(config, { logger: silentLogger });
 
@@ -71,5 +80,5 @@ export async function startEmbeddedAgent(replies: Replies = {}) {
 		};
 	}
 
-	return { address, client, direct, replies, writes, before };
+	return { agent, address, client, direct, replies, writes, before };
 }

@@ -1,11 +1,4 @@
-import {
-	type Address,
-	type AppendFile,
-	type Clock,
-	type Disk,
-	type Timer,
-	untilNextTickMs,
-} from "../../../lib/env/index.ts";
+import { Activity, type Address, type AppendFile, type Clock, type Disk, type Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { SerfEvent } from "./member.ts";
@@ -73,6 +66,8 @@ export async function openSnapshot(deps: {
 	const { disk, path, clock, logger } = deps;
 	const previous = parseSnapshot(await disk.read(path), deps.rejoinAfterLeave);
 	const alive = new Map(previous.alive);
+	// Only the events of this pool matter here, and not the other events of the agent.
+	const activity = new Activity(clock);
 
 	let file: AppendFile = await disk.openAppend(path);
 	let pendingLines: string[] = [];
@@ -130,14 +125,12 @@ export async function openSnapshot(deps: {
 	}
 
 	function scheduleFlush(): void {
-		// An agent that is alone in its pool flushes less often, so that the flush coincides with its other periodic tasks
-		// and the idle process wakes up less often.
-		const intervalMs = alive.size === 1 ? 2 * flushIntervalMs : flushIntervalMs;
-		timer = clock.after(untilNextTickMs(intervalMs, clock), () => {
+		const flushAndRepeat = () => {
 			if (closed) return;
 			writing = flush().catch(warn);
 			void writing.then(scheduleFlush);
-		});
+		};
+		timer = activity.afterTick(flushIntervalMs, flushAndRepeat, { hasWork: needsRewrite || pendingLines.length > 0 });
 	}
 
 	scheduleFlush();
@@ -146,6 +139,7 @@ export async function openSnapshot(deps: {
 		members: [...previous.alive].map(([name, address]) => ({ name, address })),
 		clocks: { clock: previous.clock, eventClock: previous.eventClock, queryClock: previous.queryClock },
 		onEvent(event) {
+			activity.notify();
 			if (closed || !("member" in event)) return;
 
 			const { name, address } = event.member;

@@ -14,7 +14,7 @@ const commandTimeoutMs = 600_000;
 
 /** Starts a server's scheduled backups and registers their metrics. */
 export function startBackups(
-	{ config, active, metrics, clock, logger, opened }: AgentContext,
+	{ config, active, metrics, clock, activity, logger, opened }: AgentContext,
 	deps: {
 		readonly engine: StateEngine;
 		/** Returns the members of the pool, this agent first. */
@@ -56,6 +56,7 @@ export function startBackups(
 				deps.setTag(backupTag, state && backupTagOf(state));
 			},
 			clock,
+			activity,
 			logger: logger.named("agent.backup"),
 		}),
 	);

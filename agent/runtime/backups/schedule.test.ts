@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { BackupState } from "../../../lib/api/index.ts";
+import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { Backup } from "../../snapshot/index.ts";
@@ -40,6 +41,7 @@ function start() {
 			world.state = state;
 		},
 		clock,
+		activity: new Activity(clock),
 		logger: silentLogger,
 	});
 

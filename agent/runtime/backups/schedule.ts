@@ -1,5 +1,5 @@
 import { type BackupState, isFromFuture } from "../../../lib/api/index.ts";
-import type { Clock } from "../../../lib/env/index.ts";
+import type { Activity, Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { BackupConfig } from "../../config/index.ts";
@@ -23,6 +23,7 @@ export interface ScheduleDependencies {
 	/** Called with the state after each check, or with undefined while backups are off. */
 	readonly onState: (state: BackupState | undefined) => void;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly logger: Logger;
 }
 
@@ -31,7 +32,7 @@ export interface ScheduleDependencies {
  * a result, restarts and elections neither add nor skip backups. Returns a function that stops the schedule.
  */
 export function scheduleBackups(deps: ScheduleDependencies): () => void {
-	const { isLeader, clock, logger } = deps;
+	const { isLeader, clock, activity, logger } = deps;
 	let newestMs = 0;
 	let failedStep: BackupState["failed"] = "";
 	/** The latest backup, until `backup.command` has succeeded for it. */
@@ -39,10 +40,16 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	let retryAtMs = 0;
 	let isStopped = false;
 
-	async function backUpIfDue(config: BackupConfig): Promise<void> {
+	function latestTime(times: readonly number[]): number {
 		const nowMs = clock.nowMs();
-		const latestTime = (times: readonly number[]) => Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
+		return Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
+	}
 
+	function untilDueMs({ intervalMs }: BackupConfig): number {
+		return latestTime([newestMs, ...deps.otherServersBackupTimes()]) + intervalMs - clock.nowMs();
+	}
+
+	async function backUpIfDue(config: BackupConfig): Promise<void> {
 		// List the directory on each check, so that a deleted backup does not count. Errors are ignored here, because
 		// saving the next backup then fails too and reports the reason.
 		newestMs = latestTime((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
@@ -55,7 +62,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 			return;
 		}
 
-		const isDue = nowMs - latestTime([newestMs, ...deps.otherServersBackupTimes()]) >= config.intervalMs;
+		const isDue = untilDueMs(config) <= 0;
 		if (clock.monotonicMs() < retryAtMs) return;
 
 		let step: BackupState["failed"] = "save";
@@ -92,7 +99,10 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 		const config = deps.config();
 		if (config !== undefined) await backUpIfDue(config);
 		publish();
-		if (!isStopped) timer = clock.after(checkIntervalMs, () => void run());
+		if (isStopped) return;
+
+		const dueInMs = config !== undefined && isLeader() ? untilDueMs(config) : Number.POSITIVE_INFINITY;
+		timer = activity.afterTick(checkIntervalMs, () => void run(), { hasWork: failedStep !== "", dueInMs });
 	}
 
 	publish();

@@ -6,7 +6,7 @@ import {
 	type ServerFault,
 	stateWarningPercent,
 } from "../../../lib/api/index.ts";
-import { type Clock, type Timer, untilNextTickMs } from "../../../lib/env/index.ts";
+import type { Activity, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
@@ -48,7 +48,7 @@ interface CapacityDependencies {
 	readonly engine: Engine;
 	readonly members: () => readonly AgentMemberRecord[];
 	readonly metrics: Metrics<AgentMetricName>;
-	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly logger: Logger;
 }
 
@@ -64,7 +64,7 @@ const unknownSpace: DiskSpace = { freeBytes: Number.NaN, sizeBytes: Number.NaN }
  * live servers applies.
  */
 export function watchCapacity(deps: CapacityDependencies): Capacity {
-	const { config, engine, members, metrics, clock, logger } = deps;
+	const { config, engine, members, metrics, activity, logger } = deps;
 	const { store, log } = engine;
 	const ownQuotaBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(readMemoryLimits());
 	let quotaBytes = ownQuotaBytes;
@@ -121,7 +121,9 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 			onTagsChanged();
 		}
 
-		timer = clock.after(untilNextTickMs(intervalMs, clock), () => void measure());
+		// No event reports that the disk has space again.
+		const hasWork = conditionTags.fault in tags || conditionTags.disk in tags;
+		timer = activity.afterTick(intervalMs, () => void measure(), { hasWork });
 	}
 
 	async function measure(): Promise<void> {

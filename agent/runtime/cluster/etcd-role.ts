@@ -36,10 +36,11 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 		clock,
 	});
 
-	const leaderChanges = countLeaderChanges(() => {
+	const currentLeaderAndTerm = () => {
 		const leader = log.leader();
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
-	}, clock);
+	};
+	const leaderChanges = countLeaderChanges(currentLeaderAndTerm, () => leadership.isLeader(), deps);
 
 	const stopLeaderCheck = reportUnknownLeader({
 		self,

@@ -1,11 +1,16 @@
 import { expect, it } from "vitest";
+import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { countLeaderChanges } from "./leader-changes.ts";
 
 it("counts new leaders and new terms of the last ten minutes, not the first leader or a pause", async () => {
 	const clock = new FakeClock();
 	let leader: { address: string; term: number } | undefined;
-	const changes = countLeaderChanges(() => leader, clock);
+	const changes = countLeaderChanges(
+		() => leader,
+		() => false,
+		{ clock, activity: new Activity(clock) },
+	);
 
 	const become = async (next: typeof leader) => {
 		leader = next;

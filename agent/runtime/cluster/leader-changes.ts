@@ -1,4 +1,4 @@
-import { type Clock, type Timer, untilNextTickMs } from "../../../lib/env/index.ts";
+import type { Activity, Clock, Timer } from "../../../lib/env/index.ts";
 
 const pollMs = 1_000;
 const windowMs = 10 * 60_000;
@@ -10,7 +10,8 @@ const windowMs = 10 * 60_000;
 export function countLeaderChanges(
 	/** Returns the leader's address and term, or undefined if no leader is known. */
 	leader: () => { readonly address: string; readonly term: number } | undefined,
-	clock: Clock,
+	isLeader: () => boolean,
+	{ clock, activity }: { readonly clock: Clock; readonly activity: Activity },
 ): { count(): number; close(): void } {
 	let lastLeader: string | undefined;
 	let changeTimes: readonly number[] = [];
@@ -24,7 +25,8 @@ export function countLeaderChanges(
 			if (lastLeader !== undefined && current !== lastLeader) changeTimes = [...recent(), clock.monotonicMs()];
 			lastLeader = current;
 		}
-		timer = clock.after(untilNextTickMs(pollMs, clock), poll);
+		// An election causes an event only on the old and the new leader.
+		timer = activity.afterTick(pollMs, poll, { hasWork: !isLeader() });
 	};
 
 	poll();

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { startLeaderDuties } from "./leader-duties.ts";
@@ -15,7 +16,9 @@ it("registers the members again immediately after a snapshot was restored, and r
 			removeExpelled: async () => {},
 			removeNonMembers: async () => void calls.push("remove"),
 		},
+		dependsOnOthers: () => false,
 		clock,
+		activity: new Activity(clock),
 		logger: silentLogger,
 	});
 

@@ -1,4 +1,4 @@
-import { type Clock, type Timer, untilNextTickMs } from "../../../lib/env/index.ts";
+import type { Activity, Clock, Timer } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
@@ -57,10 +57,12 @@ export function startLeaderDuties(parts: {
 	readonly catalog: CatalogMembers;
 	/** The duties that concern the other servers (Raft or etcd). Absent on a server that keeps its state in memory. */
 	readonly raft?: ReplicationDuties | undefined;
+	readonly dependsOnOthers: () => boolean;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly logger: Logger;
 }): LeaderDuties {
-	const { leadership, members, isHealthManaged, catalog, raft, clock, logger } = parts;
+	const { leadership, members, isHealthManaged, catalog, raft, clock, activity, logger } = parts;
 	const changedMembers = new Map<string, AgentMemberRecord>();
 	/** The last registration error for each member, so that it is logged only once. */
 	const lastErrors = new Map<string, string>();
@@ -116,7 +118,15 @@ export function startLeaderDuties(parts: {
 		if (isClosed || !leadership.isLeader()) return;
 
 		if (failed) scheduleRun(checkServersMs);
-		else scheduleRun(changedMembers.size > 0 ? 0 : untilNextTickMs(checkServersMs, clock));
+		else if (changedMembers.size > 0) scheduleRun(0);
+		else scheduleRegularRun();
+	}
+
+	function scheduleRegularRun(): void {
+		const hasWork = !isInitialized || parts.dependsOnOthers();
+		const dueInMs = fullSyncAtMs + fullSyncMs - clock.monotonicMs();
+		timer?.cancel();
+		timer = activity.afterTick(checkServersMs, () => void run(), { hasWork, dueInMs });
 	}
 
 	async function runPass(): Promise<void> {

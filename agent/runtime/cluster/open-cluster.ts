@@ -1,4 +1,4 @@
-import type { Clock, Network } from "../../../lib/env/index.ts";
+import type { Activity, Clock, Network } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AutopilotContent, Endpoints } from "../../endpoints/index.ts";
@@ -8,6 +8,7 @@ import type { Peer, ReplicatedLog } from "../../raft/index.ts";
 import { readIncarnation, withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { createCatalogMembers } from "./catalog-members.ts";
+import { dependsOnOthers } from "./depends-on-others.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
 import { createEtcdRole } from "./etcd-role.ts";
 import { type LeaderDuties, startLeaderDuties } from "./leader-duties.ts";
@@ -54,10 +55,11 @@ export function openCluster(parts: {
 	/** Returns the endpoints of this server. Not called before `begin`. */
 	readonly endpoints: () => Endpoints;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly network: Network;
 	readonly logger: Logger;
 }): Cluster {
-	const { config, self, engine, endpoints, clock, network, logger } = parts;
+	const { config, self, engine, endpoints, clock, activity, network, logger } = parts;
 	const members = () => withoutOtherIncarnations(parts.members());
 	const servers = () => serversInDatacenter(members(), config.datacenter);
 	const role = createRole();
@@ -71,6 +73,7 @@ export function openCluster(parts: {
 		const replicatedDeps = ({ store }: RaftEngine | EtcdEngine) => ({
 			...common,
 			config,
+			activity,
 			network,
 			forceLeave: parts.forceLeave,
 			lost: createLostServers({ store, write, clock, logger }),
@@ -115,7 +118,9 @@ export function openCluster(parts: {
 					clock,
 				}),
 				raft: role.duties,
+				dependsOnOthers: () => dependsOnOthers(config, members()),
 				clock,
+				activity,
 				logger,
 			});
 		},

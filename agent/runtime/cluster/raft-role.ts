@@ -75,7 +75,7 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 		return isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0;
 	}
 
-	const leaderChanges = countLeaderChanges(currentLeaderAndTerm, clock);
+	const leaderChanges = countLeaderChanges(currentLeaderAndTerm, () => leadership.isLeader(), deps);
 
 	const locator = createServerLocator(members, clock);
 	let formation: ClusterFormation | undefined;

@@ -1,4 +1,4 @@
-import type { Clock, Network } from "../../../lib/env/index.ts";
+import type { Activity, Clock, Network } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AutopilotContent, Leadership, ServerPool } from "../../endpoints/index.ts";
@@ -49,6 +49,7 @@ export interface ReplicatedDependencies<Engine> {
 	/** Writes the autopilot settings of a new cluster. Called on the leader. */
 	readonly writeAutopilot: (content: AutopilotContent) => Promise<void>;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly network: Network;
 	readonly logger: Logger;
 }

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import type { Problem } from "../../../lib/api/index.ts";
+import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { parseReceivers } from "../../../lib/notify/receivers.ts";
@@ -51,7 +52,13 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 		const notify = parseReceivers(`ntfy+http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${topic}`);
 		const clock = new FakeClock();
 		const closers: AgentContext["opened"] = [];
-		const context = { config: { notify, nodeName: "m1", dataDir }, clock, logger: silentLogger, opened: closers };
+		const context = {
+			config: { notify, nodeName: "m1", dataDir },
+			clock,
+			activity: new Activity(clock),
+			logger: silentLogger,
+			opened: closers,
+		};
 		const verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts: {} } as const;
 		await startNotifying(context as unknown as AgentContext, datacenter, async () => verdict, failures);
 		await expect.poll(() => clock.advanceAsync(5_000).then(isDone), { interval: 5, timeout: 20_000 }).toBe(true);

@@ -16,7 +16,9 @@ import { sendMessage, sendSample } from "../../../lib/notify/send.ts";
 import type { ComputeVerdict } from "../../http/index.ts";
 import { allowAll, anonymousToken } from "../../security/policy/index.ts";
 import type { AgentContext } from "../agent-context.ts";
+import { dependsOnOthers } from "../cluster/index.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
+import { isSettled } from "../verdict/index.ts";
 import { FailedDeployments } from "./deployments.ts";
 import { createOutbox } from "./outbox.ts";
 import { findPeers, formatNotifyTag, notifyTag, shortHash } from "./peers.ts";
@@ -35,7 +37,7 @@ export async function startNotifying(
 	computeVerdict: ComputeVerdict,
 	failures: Map<string, string>,
 ): Promise<() => Promise<readonly NotifyResult[]>> {
-	const { config, clock, opened } = context;
+	const { config, clock, activity, opened } = context;
 	const { notify: receivers, nodeName: node } = config;
 	const logger = context.logger.named("agent.notify");
 
@@ -98,7 +100,8 @@ export async function startNotifying(
 		saved = saved.then(() => file.save(reported));
 	}
 
-	async function checkForProblems(): Promise<void> {
+	/** Returns whether the next check is needed even without an event. */
+	async function checkForProblems(): Promise<boolean> {
 		const verdict = await computeVerdict({
 			...chooseReader(context, datacenter),
 			permissions: allowAll,
@@ -107,7 +110,7 @@ export async function startNotifying(
 			withRoutes: true,
 		});
 
-		if (signal.aborted) return;
+		if (signal.aborted) return false;
 
 		const members = datacenter.members();
 		const leader = members.find(
@@ -125,15 +128,19 @@ export async function startNotifying(
 		// Only the first-ranked agent reports failed deployments, but all agents read them, to know which ones are new.
 		const failedDeployments = await deployments.readNew(verdict, signal);
 		if (peers.rank === 0) for (const post of outboxes) post(failedDeployments);
+
+		return !isSettled(verdict) || tracker.hasProblems || dependsOnOthers(config, members);
 	}
 
 	async function checkPeriodically(): Promise<void> {
 		await pause(intervalMs, clock, signal);
 		while (!signal.aborted) {
-			await checkForProblems().catch((error: unknown) =>
-				logger.error(`failed to check for problems: ${errorMessage(error)}`),
-			);
-			await pause(intervalMs, clock, signal);
+			const hasWork = await checkForProblems().catch((error: unknown) => {
+				logger.error(`failed to check for problems: ${errorMessage(error)}`);
+				return true;
+			});
+			if (hasWork) await pause(intervalMs, clock, signal);
+			else await activity.waitForTick(intervalMs, signal);
 		}
 	}
 

@@ -76,6 +76,11 @@ export class Tracker {
 	/** The marks of adopted problems whose end this agent has reported, so that the previous owner does not repeat it. */
 	#closed: readonly string[] = [];
 
+	/** Whether a problem is being followed, so that time alone can make a message due. */
+	get hasProblems(): boolean {
+		return this.#entries.size > 0;
+	}
+
 	/** `reported` is the result of `reported()` from before a restart. */
 	constructor(node: string, reported: readonly ReportedProblem[]) {
 		this.#node = node;

@@ -1,4 +1,5 @@
-import type { Clock, Random } from "../../../lib/env/index.ts";
+import { isDeepStrictEqual } from "node:util";
+import type { Activity, Clock, Random } from "../../../lib/env/index.ts";
 import type { Endpoints } from "../../endpoints/index.ts";
 import type { Coordinate } from "../../gossip/index.ts";
 
@@ -17,9 +18,10 @@ export function sendCoordinates(parts: {
 	readonly endpoints: Endpoints;
 	readonly token: () => string;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly random: Random;
 }): () => void {
-	const { node, endpoints, clock, random, token } = parts;
+	const { node, endpoints, clock, activity, random, token } = parts;
 	const update = endpoints.coordinate?.update;
 	if (update === undefined) return () => undefined;
 
@@ -28,12 +30,22 @@ export function sendCoordinates(parts: {
 		return intervalMs * (1 + random.next());
 	};
 
+	/** The coordinate that the catalog has. Any event may have removed it, such as the restore of a snapshot. */
+	let stored: unknown;
+	const forget = () => {
+		stored = undefined;
+	};
+
 	const send = () => {
 		const { Vec, Adjustment: adjustment, Height: height, Error: error } = parts.coordinate();
 		const coordinate = { vec: [...Vec], error, adjustment, height };
-		// Without a leader the update is lost, but the next one follows soon.
-		update({ node, segment: "", coordinate }, { datacenter: "", token: token() }).catch(() => undefined);
 		timer = clock.after(pauseMs(), send);
+		if (isDeepStrictEqual(coordinate, stored)) return;
+
+		stored = coordinate;
+		activity.onNextEvent(forget);
+		// Without a leader the update is lost, but the next one follows soon.
+		update({ node, segment: "", coordinate }, { datacenter: "", token: token() }).catch(forget);
 	};
 
 	let timer = clock.after(pauseMs(), send);

@@ -1,9 +1,10 @@
 import { problemCodes, type Verdict } from "../../../lib/api/index.ts";
-import { afterAbout, type Clock } from "../../../lib/env/index.ts";
+import { type Activity, afterAbout, type Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { AgentMetricName } from "../metrics/index.ts";
+import { isSettled } from "./is-settled.ts";
 
 const intervalMs = 5_000;
 /**
@@ -19,8 +20,11 @@ interface Dependencies {
 	 * then exports the metrics.
 	 */
 	readonly verdict: () => Promise<Verdict | undefined>;
+	/** Returns whether the verdict is needed regularly even while it shows no problem. */
+	readonly hasWork: () => boolean;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly logger: Logger;
 }
 
@@ -28,7 +32,7 @@ interface Dependencies {
  * Periodically computes the verdict (the cluster's status), and exports its problem counts as metrics. Returns a
  * function that stops the updates.
  */
-export function countProblems({ verdict, metrics, clock, logger }: Dependencies): () => void {
+export function countProblems({ verdict, hasWork, metrics, clock, activity, logger }: Dependencies): () => void {
 	let latest: Verdict | undefined;
 	let isStopped = false;
 
@@ -48,7 +52,11 @@ export function countProblems({ verdict, metrics, clock, logger }: Dependencies)
 
 		const elapsedMs = clock.monotonicMs() - startMs;
 		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * elapsedMs), intervalMsMax);
-		if (!isStopped) timer = afterAbout(pauseMs, clock, () => void refresh());
+		if (isStopped) return;
+
+		const maySleep = latest !== undefined && isSettled(latest) && !hasWork();
+		if (pauseMs > intervalMs) timer = afterAbout(pauseMs, clock, () => void refresh());
+		else timer = activity.afterTick(intervalMs, () => void refresh(), { hasWork: !maySleep });
 	}
 
 	let timer = clock.after(intervalMs, () => void refresh());

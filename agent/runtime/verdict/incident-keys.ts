@@ -33,19 +33,22 @@ export function parseIncidents(records: readonly KvRecord[]): ReadonlyMap<string
 	return incidents;
 }
 
+interface IncidentRecorder {
+	/** Stores the incidents of a verdict. Only the leader calls it. */
+	record(verdict: Verdict): Promise<void>;
+	/** Returns whether an incident is stored. One that has ended needs more verdicts until it is closed. */
+	hasIncidents(): boolean;
+}
+
 /**
- * Returns a function that stores each verdict's route incidents (outages and degradations) in the KV store, so that
- * they survive restarts of balancers and servers. Only the leader calls it.
+ * Stores each verdict's route incidents (outages and degradations) in the KV store, so that they survive restarts of
+ * balancers and servers.
  */
-export function createIncidentRecorder({
-	readKeys,
-	endpoints,
-	clock,
-	logger,
-}: Dependencies): (verdict: Verdict) => Promise<void> {
+export function createIncidentRecorder({ readKeys, endpoints, clock, logger }: Dependencies): IncidentRecorder {
 	const log = new IncidentLog();
 	const { signal } = new AbortController();
 	let isBusy = false;
+	let hasIncidents = false;
 	let warnedMs = -Infinity;
 
 	function write({ key, incident, note }: IncidentWrite): Promise<boolean> {
@@ -63,6 +66,7 @@ export function createIncidentRecorder({
 
 	async function record(verdict: Verdict): Promise<void> {
 		const recorded = parseIncidents((await readKeys(incidentPrefix, signal)).value);
+		hasIncidents = recorded.size > 0;
 		await Promise.all(log.update(verdict, recorded, clock.nowMs()).map(write));
 
 		for (const key of await findRecovered(verdict, queryBalancers, clock.nowMs())) {
@@ -72,7 +76,7 @@ export function createIncidentRecorder({
 		}
 	}
 
-	return async (verdict) => {
+	async function recordUnlessBusy(verdict: Verdict): Promise<void> {
 		if (isBusy || !hasLeader(verdict)) return;
 
 		isBusy = true;
@@ -85,5 +89,7 @@ export function createIncidentRecorder({
 		} finally {
 			isBusy = false;
 		}
-	};
+	}
+
+	return { record: recordUnlessBusy, hasIncidents: () => hasIncidents };
 }

@@ -4,4 +4,5 @@
  */
 export { countProblems } from "./count-problems.ts";
 export { createIncidentRecorder } from "./incident-keys.ts";
+export { isSettled } from "./is-settled.ts";
 export { createJudge } from "./judge.ts";

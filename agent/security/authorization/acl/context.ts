@@ -1,4 +1,4 @@
-import type { Clock, Random } from "../../../../lib/env/index.ts";
+import type { Activity, Clock, Random } from "../../../../lib/env/index.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import type { AclEndpoints, Server, WriteOptions } from "../../../endpoints/index.ts";
 import type { AclChange, AclTables } from "../../../state/index.ts";
@@ -57,6 +57,8 @@ export interface AclContext {
 	readonly settings: AclSettings;
 	readonly datacenter: string;
 	readonly clock: Clock;
+	/** Lets the sweep for expired tokens sleep. */
+	readonly activity?: Activity | undefined;
 	/**
 	 * Returns whether this server's clock has been compared with the other servers' clocks. Until then, expired tokens
 	 * are not deleted.

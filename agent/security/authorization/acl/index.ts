@@ -1,4 +1,4 @@
-import type { Clock, Random } from "../../../../lib/env/index.ts";
+import type { Activity, Clock, Random } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import type { AclEndpoints, AclReplicationStatus, Leadership, Server, ServerPool } from "../../../endpoints/index.ts";
@@ -38,6 +38,7 @@ export function aclEndpoints(
 		readonly settings: AclSettings;
 		readonly datacenter: string;
 		readonly clock: Clock;
+		readonly activity?: Activity | undefined;
 		readonly isClockCompared: () => boolean;
 		readonly random: Random;
 		readonly logger: Logger;

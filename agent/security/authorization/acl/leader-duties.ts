@@ -1,4 +1,4 @@
-import { untilNextTickMs, uuid } from "../../../../lib/env/index.ts";
+import { idleTickMs, untilNextTickMs, uuid } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { Leadership } from "../../../endpoints/index.ts";
 import type { AclChange } from "../../../state/index.ts";
@@ -21,7 +21,7 @@ const writeOptions = { datacenter: "", token: "" };
 
 /** While this server is the leader, creates the built-in policies and tokens and deletes expired tokens. */
 export function runLeaderDuties(context: AclContext, leadership: Leadership | undefined): void {
-	const { tables, change, clock, isClockCompared, logger } = context;
+	const { tables, change, clock, activity, isClockCompared, logger } = context;
 	const isLeader = () => leadership?.isLeader() ?? true;
 	/** Counts leadership changes, so that a loop from an earlier term stops. */
 	let term = 0;
@@ -62,8 +62,12 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 		}
 
 		const isShortRetry = hasFailed && failures * shortPauseMs < shortRetriesMsMax;
-		const delayMs = isShortRetry ? shortPauseMs : untilNextTickMs(pauseMs, clock);
-		clock.after(delayMs, () => void run(loopTerm, needsBuiltins && hasFailed));
+		const runAgain = () => void run(loopTerm, needsBuiltins && hasFailed);
+		const expiresSoon = tables().tokens.expired(clock.nowMs() + idleTickMs, 1).length > 0;
+
+		if (isShortRetry) clock.after(shortPauseMs, runAgain);
+		else if (activity === undefined) clock.after(untilNextTickMs(pauseMs, clock), runAgain);
+		else activity.afterTick(pauseMs, runAgain, { hasWork: hasFailed || expiresSoon });
 	}
 
 	function restartLoop(): void {
