@@ -98,7 +98,7 @@ export function reportConsumers(deps: {
 		timer = clock.after(toolsDelayMs, tick);
 	};
 
-	/** New traffic figures are reported to the leader, but are no event, because one visitor would keep the agent awake. */
+	/** New traffic figures are not an event, because a single visitor would keep the agent awake. */
 	function wakeChoresIfToolsChanged(): void {
 		if (log.toolsStateVersion !== toolsStateVersion) activity.notify();
 		toolsStateVersion = log.toolsStateVersion;

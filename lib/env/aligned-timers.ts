@@ -26,7 +26,7 @@ export function untilNextTickMs(intervalMs: number, clock: Clock): number {
 	return intervalMs + earlyMsMax - ((clock.monotonicMs() + earlyMsMax) % intervalMs);
 }
 
-/** Returns the time until the last multiple of `intervalMs` within `limitMs`, or until the next one if there is none. */
+/** Returns the time until the last multiple of `intervalMs` within `limitMs`, but at least until the next one. */
 export function untilLastTickMs(intervalMs: number, limitMs: number, clock: Clock): number {
 	const nextMs = untilNextTickMs(intervalMs, clock);
 	const skippedTicks = Math.floor((limitMs + earlyMsMax - nextMs) / intervalMs);

@@ -144,7 +144,12 @@ describe.each(Object.entries(changes))("an idle balancer notices %s within one p
 		create(files, issue(10));
 
 		const client = createClient({ address: `unix://${files.root}/no-agent` });
-		const settings = { dataDir: files.path("data/."), keyFile: undefined, dir: files.path("user"), acme: undefined };
+		const settings = {
+			dataDir: files.path("data/."),
+			keyFile: files.path("key"),
+			dir: files.path("user"),
+			acme: undefined,
+		};
 		const deps = { client, clock, activity, random: fakeRandom(1), log: silentLogger, onChange() {} };
 		const certificates = createCertificates(settings, deps);
 		onTestFinished(() => client.close());

@@ -4,13 +4,14 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { createClient } from "../../client/index.ts";
+import { type Client, createClient } from "../../client/index.ts";
 import { Activity, type Clock } from "../../lib/env/index.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeRandom } from "../../lib/node/index.ts";
 import { routesConfig } from "../config/index.ts";
 import { Balancer } from "./main.ts";
+import { QuorumMonitor } from "./sources/without-quorum.ts";
 
 it("the inputs and side jobs wake an idle balancer at most 32 times a minute", async () => {
 	const directory = mkdtempSync(join(tmpdir(), "disco-idle-"));
@@ -54,3 +55,17 @@ it("the inputs and side jobs wake an idle balancer at most 32 times a minute", a
 	expect(new Set(firedMs).size).toBeLessThanOrEqual(32);
 	expect(firedMs.length).toBeLessThanOrEqual(70);
 }, 30_000);
+
+it("an idle balancer notices a lost quorum within two seconds", async ({ signal }) => {
+	const clock = new FakeClock();
+	let leader = "10.0.0.1:8300";
+	const client = { status: { leader: async () => leader }, agent: { checks: async () => ({}) } } as unknown as Client;
+	const quorum = new QuorumMonitor();
+	const context = { client, clock, activity: new Activity(clock), random: nodeRandom, waitMs: 0, signal };
+	void quorum.run({ ...context, onChange() {} }, () => false);
+	await clock.advanceAsync(60_100);
+
+	leader = "";
+	await clock.advanceAsync(2_000);
+	expect(quorum.isLost).toBe(true);
+});

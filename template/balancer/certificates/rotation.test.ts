@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { Activity } from "../../../lib/env/index.ts";
+import { Activity, type Clock } from "../../../lib/env/index.ts";
+import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock as clock, nodeRandom as random } from "../../../lib/node/index.ts";
 import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
@@ -113,4 +114,33 @@ it("a running balancer follows a rotation with a certificate from the new CA", a
 	const first = pem();
 	await rotate("key");
 	await expect.poll(() => pem() ?? first).not.toBe(first);
+});
+
+it("an idle balancer renews a certificate at its next idle tick", async ({ signal, onTestFinished }) => {
+	const { dir, client } = await prepare();
+	const simulated = new FakeClock(Date.now());
+	let skippedMs = 0;
+	const skipping: Clock = {
+		nowMs: () => simulated.nowMs() + skippedMs,
+		monotonicMs: () => simulated.monotonicMs(),
+		// Work that only yields to the event loop must not wait for the test.
+		after: (delayMs, callback) => (delayMs === 0 ? clock : simulated).after(delayMs, callback),
+	};
+
+	const settings = { dataDir: dir.path(), keyFile: dir.path("key"), dir: undefined, acme: undefined };
+	const deps = { client, clock: skipping, activity: new Activity(skipping), random, log: silentLogger, onChange() {} };
+	const certificates = createCertificates(settings, deps);
+	const notAfterMs = () => certificates.state().certificates.get("a.localhost")?.notAfterMs ?? 0;
+
+	await certificates.start();
+	const running = certificates.run(signal);
+	onTestFinished(() => certificates.close().then(() => running));
+	certificates.setHosts(new Set(["a.localhost"]));
+	await expect.poll(notAfterMs).toBeGreaterThan(0);
+	await simulated.advanceAsync(60_100);
+
+	const first = notAfterMs();
+	skippedMs = first - simulated.nowMs() - 86_400_000;
+	await simulated.advanceAsync(30_000);
+	await expect.poll(notAfterMs).toBeGreaterThan(first);
 });

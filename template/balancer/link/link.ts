@@ -92,8 +92,7 @@ export class Link {
 
 	async #reconcileLoop(directory: PeerDirectory): Promise<void> {
 		const { activity, signal } = this.#deps;
-		const { keyFile } = this.#config;
-		const keyWatch = new FileWatch(keyFile === undefined ? [] : [keyFile], () => activity.notify());
+		const keyWatch = new FileWatch([this.#config.keyFile], () => activity.notify());
 		signal.addEventListener("abort", () => keyWatch.close());
 
 		while (!signal.aborted) {

@@ -34,8 +34,8 @@ interface Dependencies {
 }
 
 /**
- * Follows the partials directory, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports to
- * become free.
+ * Follows the partials directory, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports
+ * to become free.
  */
 export class Machine {
 	readonly #config: RoutesConfig;
