@@ -12,7 +12,7 @@ const settleMs = 10_000;
 export const idleTickMs = 30_000;
 
 /** The reasons why a chore cannot sleep until the next event or idle tick. */
-export interface PendingWork {
+interface PendingWork {
 	/** Keeps the chore at its interval, for example while it retries or polls something that causes no event. */
 	readonly hasWork?: boolean;
 	/** The time until the chore has work, such as an expiry. */
