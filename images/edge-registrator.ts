@@ -19,7 +19,7 @@ import { withHostWarnings } from "./host-warnings.ts";
 import { type Program, waitFor, whenReady } from "./supervisor.ts";
 import { mustWithdraw, withdrawContainers } from "./withdraw.ts";
 
-/** Stores the agent's last address in a cluster, because a restarted agent cannot report it until there is a leader. */
+/** Stores the agent's last address in a cluster, so that Docker can be watched before a restarted agent responds. */
 const addressFile = "/data/edge-address";
 const tokenFile = clusterFile("registrator.token");
 const withdrawTimeoutMs = 3_000;

@@ -1,5 +1,5 @@
 import { assert, DiscoError } from "../../lib/errors.ts";
-import type { Entry, Raft } from "./core/index.ts";
+import type { Entry, Position, Raft } from "./core/index.ts";
 import { isNewerData, leadershipLost } from "./log-errors.ts";
 import { createYielder, paced } from "./paced.ts";
 import { ProgressReporter, type RecoveryProgress } from "./progress.ts";
@@ -28,6 +28,13 @@ export interface Waiter {
 	readonly reject: (error: DiscoError) => void;
 }
 
+/** The entries that are applied because they were committed before the restart. */
+interface Replay {
+	readonly last: Position;
+	/** The state before those entries, if the log has no snapshot. */
+	readonly emptyState: readonly Uint8Array[];
+}
+
 interface ApplierOptions<Result> extends SnapshotScheduleOptions {
 	readonly raft: Raft;
 	readonly store: RaftStore;
@@ -35,6 +42,9 @@ interface ApplierOptions<Result> extends SnapshotScheduleOptions {
 	readonly proposals: Proposals<Result>;
 	/** The metadata of the snapshot that the state was restored from. */
 	readonly head: SnapshotHead | undefined;
+	/** The newest entry that was committed before the restart. The log is applied through it without a leader. */
+	readonly replayThrough: Position | undefined;
+	readonly onReplayUndone?: (lastIndex: number) => void;
 	readonly trailingBytes?: number;
 	readonly trailingEntries?: number | undefined;
 	/**
@@ -60,6 +70,8 @@ export class Applier<Result> {
 	#snapshotRetryAtMs = Number.NEGATIVE_INFINITY;
 	/** Set while a snapshot is being restored or a large command is still being applied. */
 	#busy: Promise<void> | undefined;
+	/** Set until Raft's own commit index, which restarts at the snapshot, has reached `replayThrough`. */
+	#replay: Replay | undefined;
 
 	constructor(options: ApplierOptions<Result>) {
 		this.#options = options;
@@ -67,6 +79,14 @@ export class Applier<Result> {
 		this.#schedule = new SnapshotSchedule(options);
 		this.#appliedIndex = options.head?.index ?? 0;
 		this.#indexOffset = options.head?.indexOffset ?? 0;
+
+		const { replayThrough: last, head, machine } = options;
+		if (last !== undefined) this.#replay = { last, emptyState: head === undefined ? [...machine.snapshot()] : [] };
+	}
+
+	/** Whether entries that were committed before the restart have yet to be applied. */
+	get isReplaying(): boolean {
+		return this.#replay !== undefined && this.#appliedIndex < this.#replay.last.index;
 	}
 
 	/** The log index of the last applied entry. */
@@ -89,7 +109,15 @@ export class Applier<Result> {
 		const { raft, clock, onResume } = this.#options;
 		if (this.#busy !== undefined) return;
 
-		for (let count = 0; this.#appliedIndex < raft.commitIndex; count++) {
+		const replay = this.#replay;
+		if (replay !== undefined && raft.termAt(replay.last.index) !== replay.last.term) {
+			this.#continueAfter(this.#undoReplay(replay));
+			return;
+		}
+		if (replay !== undefined && raft.commitIndex >= replay.last.index) this.#replay = undefined;
+
+		const commitIndex = this.#replay?.last.index ?? raft.commitIndex;
+		for (let count = 0; this.#appliedIndex < commitIndex; count++) {
 			if (count === sliceEntriesMax) {
 				clock.after(0, onResume);
 				break;
@@ -103,8 +131,8 @@ export class Applier<Result> {
 			}
 		}
 
-		if (this.#appliedIndex === raft.commitIndex) this.#progress.done();
-		else this.#progress.update({ stage: "applied", entryCount: this.#appliedIndex, totalCount: raft.commitIndex });
+		if (this.#appliedIndex === commitIndex) this.#progress.done();
+		else this.#progress.update({ stage: "applied", entryCount: this.#appliedIndex, totalCount: commitIndex });
 		this.#settleWaits();
 		this.#maybeSnapshot();
 	}
@@ -113,6 +141,11 @@ export class Applier<Result> {
 	whenApplied(index: number, waiter: Waiter): void {
 		if (this.#appliedIndex >= index) waiter.resolve();
 		else this.#waits.push({ index, waiter });
+	}
+
+	/** Resolves `waiter` when the entries that were committed before the restart are applied. */
+	whenReplayed(waiter: Waiter): void {
+		this.whenApplied(this.#replay?.last.index ?? 0, waiter);
 	}
 
 	rejectWaits(error: DiscoError): void {
@@ -129,12 +162,27 @@ export class Applier<Result> {
 	}
 
 	/** Called when a leader's snapshot has replaced the state. */
-	onSnapshotInstalled(head: SnapshotHead): void {
+	onSnapshotInstalled(head: Pick<SnapshotHead, "index" | "indexOffset">): void {
+		this.#replay = undefined;
 		this.#appliedIndex = head.index;
 		this.#indexOffset = head.indexOffset;
 		this.#schedule.snapshotStarted();
 		this.#assembler.abandon();
 		this.#settleWaits();
+	}
+
+	/**
+	 * Returns to the state from before the replay, because the leader has overwritten replayed entries. That happens only
+	 * if the cluster has lost committed writes, for example in a recovery without this server.
+	 */
+	async #undoReplay({ last, emptyState }: Replay): Promise<void> {
+		const { head, store, machine, clock, onReplayUndone } = this.#options;
+		onReplayUndone?.(last.index);
+
+		const pieces = head === undefined ? emptyState : (await store.snapshot(head.index))?.pieces;
+		if (pieces === undefined) throw new DiscoError("LOG_CORRUPT", "the snapshot was deleted while the server ran");
+		await machine.restore(paced(pieces, createYielder(clock)));
+		this.onSnapshotInstalled(head ?? { index: 0, indexOffset: 0 });
 	}
 
 	/** Returns false if the following entries must wait until this one is finished. */
@@ -239,7 +287,7 @@ export class Applier<Result> {
 		const index = this.#appliedIndex;
 		// A snapshot must include the cluster configuration as of its index. Raft only provides the configuration as of the
 		// commit index, so the two indexes must be equal.
-		const isFullyApplied = this.#busy === undefined && index === raft.commitIndex;
+		const isFullyApplied = this.#busy === undefined && this.#replay === undefined && index === raft.commitIndex;
 		if (!isFullyApplied || index === 0 || this.#assembler.active) return undefined;
 		// The state machine returns a promise while it still has deferred work to do.
 		if (machine.settled?.() !== undefined) return undefined;

@@ -1,6 +1,6 @@
-import { crc32 } from "../../lib/checksum/index.ts";
 import type { Disk } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { decodeChecked, encodeChecked } from "./checked-json.ts";
 import type { HardState, Server } from "./core/index.ts";
 
 /**
@@ -23,20 +23,16 @@ export async function writeHardState(
 	dir: string,
 	{ term, votedFor, newestSegment, isCatchingUp }: StoredHardState,
 ): Promise<void> {
-	const json = JSON.stringify({ term, votedFor: votedFor ?? "", newestSegment, isCatchingUp });
-	const content = new TextEncoder().encode(`${json}\n${checksum(json)}\n`);
+	const content = encodeChecked({ term, votedFor: votedFor ?? "", newestSegment, isCatchingUp });
 	await disk.writeAtomic(`${dir}/${fileName}`, content);
 }
 
 /** Reads the term and the vote. Returns undefined if the file is missing or damaged. */
 export async function readHardState(disk: Disk, dir: string): Promise<StoredHardState | undefined> {
 	const bytes = await disk.read(`${dir}/${fileName}`);
-	if (bytes === undefined) return undefined;
+	const stored = decodeChecked(bytes) as (StoredHardState & { readonly votedFor: string }) | undefined;
+	if (stored === undefined) return undefined;
 
-	const [json = "", storedChecksum] = new TextDecoder().decode(bytes).split("\n");
-	if (storedChecksum !== checksum(json)) return undefined;
-
-	const stored = JSON.parse(json) as StoredHardState & { readonly votedFor: string };
 	return { ...stored, votedFor: stored.votedFor === "" ? undefined : stored.votedFor };
 }
 
@@ -62,8 +58,4 @@ export function replaceLostHardState(
 		`${dir}/${fileName} is missing or damaged, so this server could vote twice. If the other servers have a leader: ` +
 			"1. On another server, remove this server from the cluster with: disco operator raft remove-peer -id=ID. 2. Move this server's data directory aside. 3. Restart this server, which then copies the state from the others",
 	);
-}
-
-function checksum(json: string): string {
-	return crc32(new TextEncoder().encode(json)).toString(16).padStart(8, "0");
 }

@@ -1,4 +1,5 @@
 export { beginWithState } from "./begin-with-state.ts";
+export { writeCommitFile } from "./commit-file.ts";
 export type {
 	Configuration,
 	ConfigurationChange,

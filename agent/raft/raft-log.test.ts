@@ -475,3 +475,166 @@ describe("the log of several servers", () => {
 		expect(servers.machines.get("a")?.applied).toEqual(before);
 	});
 });
+
+describe("a server that restarts without a quorum", () => {
+	const ids = ["a", "b", "c"];
+	const commands = (servers: Servers, id: string) => servers.machines.get(id)?.applied.map(([, command]) => command);
+
+	/** Cuts the power of all servers. None of them is reachable until `boot` starts it. */
+	function cutPower(servers: Servers, seed = 1): void {
+		for (const [id, disk] of servers.disks) {
+			servers.disks.set(id, disk.crash(fakeRandom(seed)));
+			// The disk never responds again, so the log stops without writing anything, and the promise stays pending.
+			void servers.logs.get(id)?.close();
+			servers.down.add(id);
+		}
+	}
+
+	function boot(servers: Servers, id: string, more: Partial<RaftLogOptions<string>> = {}): Promise<RaftLog<string>> {
+		servers.down.delete(id);
+		return servers.during(servers.start(id, more));
+	}
+
+	it("has applied what was committed when it has started, and is outdated until it has a leader", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(ids);
+		const expected = Array.from({ length: 1_200 }, (_, count) => `${count}`);
+		await servers.during(Promise.all(expected.map((each) => leader.propose(bytes(each)))));
+		await servers.clock.advanceAsync(2_500);
+
+		for (const id of ids) servers.down.add(id);
+		leader.propose(bytes("uncommitted")).catch(() => undefined);
+		await servers.clock.advanceAsync(2_500);
+
+		for (const id of ids) {
+			cutPower(servers);
+			const log = await boot(servers, id);
+			expect(commands(servers, id), id).toEqual(expected);
+			expect(log.state()).toMatchObject({ knownLeader: false, isOutdated: true });
+		}
+
+		for (const id of ["a", "b"]) await boot(servers, id);
+		await servers.leader();
+		await servers.clock.advanceAsync(2_000);
+		expect([...servers.logs.values()].map((log) => log.state().isOutdated)).toEqual([false, false, false]);
+	});
+
+	it("stops being outdated in a cluster without writes", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(ids);
+		const id = ids.find((each) => servers.logs.get(each) !== leader) ?? "";
+		await servers.clock.advanceAsync(2_500);
+		await servers.logs.get(id)?.close();
+		await servers.clock.advanceAsync(300);
+
+		const log = await servers.start(id);
+		expect(log.state().isOutdated).toBe(true);
+		await servers.clock.advanceAsync(500);
+		expect(log.state().isOutdated).toBe(false);
+	});
+
+	it("stores the commit index once a second and when it stops, and never without followers", async () => {
+		for (const members of [ids, ["a"]]) {
+			const servers = new Servers();
+			const leader = await servers.cluster(members);
+			await servers.clock.advanceAsync(2_500);
+
+			let writeCount = 0;
+			servers.disks.get(leader.cluster().leader?.id ?? "")?.injectErrors((operation, path) => {
+				if (operation === "write" && path === "raft/commit") writeCount++;
+				return undefined;
+			});
+			for (let count = 0; count < 30; count++) await servers.during(leader.propose(bytes("x")));
+			await leader.close();
+			expect(writeCount).toBe(members.length === 1 ? 0 : 2);
+		}
+	});
+
+	it("continues if the commit index cannot be stored, and reports that once", async () => {
+		const servers = new Servers();
+		const steps: string[] = [];
+		const leader = await servers.cluster(ids, { onUnexpectedError: (step) => steps.push(step) });
+		servers.disks.get("a")?.injectErrors((_, path) => (path === "raft/commit" ? new DiscoError("EIO", "") : undefined));
+		await servers.clock.advanceAsync(5_000);
+
+		await servers.during(leader.propose(bytes("x")));
+		await servers.clock.advanceAsync(100);
+		expect(commands(servers, "a")).toEqual(["x"]);
+		expect(steps).toEqual(["store the commit index"]);
+	});
+
+	it("applies nothing from a log that was truncated before the stored index", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(ids);
+		for (const each of ["x", "y"]) await servers.during(leader.propose(bytes(each)));
+		await servers.clock.advanceAsync(2_500);
+		for (const log of servers.logs.values()) await log.close();
+
+		const disk = servers.disks.get("a");
+		disk?.edit(disk.paths.find((path) => path.includes("/log-")) ?? "", (content) => content.slice(0, -1));
+		await boot(servers, "a");
+		expect(commands(servers, "a")).toEqual([]);
+		expect(disk?.paths).not.toContain("raft/commit");
+	});
+
+	it("has the state from before or after a restored snapshot, whenever the power fails", async () => {
+		const seen = new Set<string>();
+		for (let stepCount = 0; stepCount < 20; stepCount++) {
+			const servers = new Servers();
+			const leader = await servers.cluster(ids);
+			await servers.during(leader.propose(bytes("before")));
+			await servers.clock.advanceAsync(2_500);
+
+			// The pauses let the servers store a commit index in the middle of the snapshot's entries.
+			const yieldToEventLoop = () => new Promise<void>((resolve) => void servers.clock.after(700, resolve));
+			const pieces = ['[[900,"rest', 'ored"]]'].map((text) => bytes(text));
+			const restored = leader.restore({ pieces, newestIndex: 900, yieldToEventLoop });
+			restored.then(() => leader.propose(bytes("after"))).catch(() => undefined);
+			await servers.clock.advanceAsync(stepCount * 300);
+
+			cutPower(servers, stepCount);
+			await boot(servers, "a");
+			seen.add(String(commands(servers, "a")));
+
+			for (const id of ["b", "c"]) await boot(servers, id);
+			await servers.clock.advanceAsync(5_000);
+			expect(servers.machines.get("a")?.applied).toEqual(servers.machines.get("b")?.applied);
+		}
+
+		seen.delete("restored");
+		expect([...seen]).toEqual(["before", "restored,after"]);
+	});
+
+	it.each([100, 2])(
+		"drops writes that the cluster has lost, with a snapshot after %i entries",
+		async (snapshotAfterEntries) => {
+			const servers = new Servers();
+			const leader = await servers.cluster(ids, { snapshotAfterEntries });
+			await servers.during(leader.propose(bytes("kept")));
+			await servers.clock.advanceAsync(2_500);
+			cutPower(servers);
+			const copies = ["b", "c"].map((id) => [id, servers.disks.get(id)?.crash(fakeRandom(1))] as const);
+			const restoreCopies = () => {
+				for (const [id, copy] of copies) if (copy !== undefined) servers.disks.set(id, copy.crash(fakeRandom(1)));
+			};
+
+			restoreCopies();
+			for (const id of ids) await boot(servers, id);
+			await servers.during((await servers.leader()).propose(bytes("lost")));
+			await servers.clock.advanceAsync(2_500);
+			cutPower(servers);
+
+			// Two servers start from old copies of their disks. Two elections give them a later term than the lost write's.
+			restoreCopies();
+			for (const id of ["b", "c"]) await boot(servers, id);
+			await servers.during((await servers.leader()).transferLeadership());
+			await servers.during((await servers.leader()).propose(bytes("new")));
+
+			const undone: number[] = [];
+			await boot(servers, "a", { onReplayUndone: (index) => undone.push(index) });
+			await servers.clock.advanceAsync(5_000);
+			expect(commands(servers, "a")).toEqual(["kept", "new"]);
+			expect(undone).toHaveLength(1);
+		},
+	);
+});

@@ -65,8 +65,8 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	/**
-	 * Starts with the state of the newest snapshot. Later entries are applied when a leader is known, because only then
-	 * is it certain that they are committed.
+	 * Starts with the state of the newest snapshot, and the entries after it that this server knew to be committed. Later
+	 * entries are applied when a leader is known, because only then is it certain that they are committed.
 	 */
 	async start(): Promise<void> {
 		const { clock, dir } = this.#options;
@@ -80,6 +80,9 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		} catch (error) {
 			throw error instanceof DiscoError && !isNewerData(error) ? error : logFailed(dir, error);
 		}
+
+		const { applier } = this.#requireLoop();
+		if (applier.isReplaying) await new Promise<void>((resolve, reject) => applier.whenReplayed({ resolve, reject }));
 	}
 
 	/**
@@ -184,6 +187,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			role: raft.role === "pre-candidate" ? "candidate" : raft.role,
 			knownLeader: raft.leader !== undefined,
 			isLeaseOver: raft.isLeaseOver,
+			isOutdated: loop.isOutdated,
 			lastContactMs: leading ? 0 : clock.monotonicMs() - (raft.lastContactMs ?? this.#startedMs),
 			term: raft.term,
 			lastIndex: raft.lastIndex + indexOffset,

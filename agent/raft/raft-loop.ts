@@ -1,7 +1,8 @@
 import type { Clock, Disk, Random, Timer } from "../../lib/env/index.ts";
 import { assert, DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { Applier, type Waiter } from "./applier.ts";
-import type { SnapshotRequest, Timings } from "./core/index.ts";
+import { CommitWriter, readCommitFile } from "./commit-file.ts";
+import type { Position, SnapshotRequest, Timings } from "./core/index.ts";
 import {
 	type Call,
 	type Entry,
@@ -65,6 +66,8 @@ export interface RaftLoopOptions<Result> {
 	readonly onUnexpectedError?: (step: string, error: unknown) => void;
 	/** Called when a damaged file was replaced. The text names the file. */
 	readonly onRepaired?: (text: string) => void;
+	/** Called when the leader has overwritten entries that this server applied at startup, with the last one's index. */
+	readonly onReplayUndone?: (lastIndex: number) => void;
 	/** Called every two seconds while a long log is read or applied. */
 	readonly onProgress?: (progress: RecoveryProgress) => void;
 }
@@ -113,6 +116,7 @@ export class RaftLoop<Result> {
 	readonly #options: RaftLoopOptions<Result>;
 	readonly #store: RaftStore;
 	readonly #proposals: Proposals<Result>;
+	readonly #commitWriter: CommitWriter;
 	readonly fullDisk: FullDisk;
 	/** Called after every step, and once with the error when the loop stops permanently. */
 	readonly #onStep: (failure: DiscoError | undefined) => void;
@@ -142,6 +146,10 @@ export class RaftLoop<Result> {
 	#timerDueAtMs = Number.POSITIVE_INFINITY;
 	#lastTickAtMs = 0;
 	#lastUnexpectedError: string | undefined;
+	/** Whether the server has started with a log, and has not applied what the cluster committed in the meantime. */
+	#isOutdated: boolean;
+	/** The commit index that a leader first sent after the start. */
+	#firstLeaderCommitIndex: number | undefined;
 	#timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
 
 	private constructor(
@@ -150,6 +158,7 @@ export class RaftLoop<Result> {
 			readonly raft: Raft;
 			readonly store: RaftStore;
 			readonly head: SnapshotHead | undefined;
+			readonly replayThrough: Position | undefined;
 			readonly proposals: Proposals<Result>;
 			readonly onStep: (failure: DiscoError | undefined) => void;
 		},
@@ -164,6 +173,10 @@ export class RaftLoop<Result> {
 		const onResume = () => this.scheduleStep();
 		const onFailed = (error: unknown) => this.#fail(error);
 		this.applier = new Applier({ ...options, ...deps, onResume, onFailed });
+		this.#isOutdated = deps.raft.lastIndex > 0;
+
+		const onError = (error: unknown) => options.onUnexpectedError?.("store the commit index", error);
+		this.#commitWriter = new CommitWriter({ ...options, raft: deps.raft, stored: deps.replayThrough, onError });
 	}
 
 	/** Starts the loop. Fails like `ReplicatedLog.start`, and with `PEERS_INVALID`. */
@@ -192,7 +205,8 @@ export class RaftLoop<Result> {
 			const { appendEntriesMax = appendEntriesMaxDefault } = options;
 			const limits = { appendEntriesMax, appendBytesMax, inFlightMax };
 			const raft = new Raft({ self, timings, limits, random, rules }, restored, clock.monotonicMs());
-			const loop = new RaftLoop(options, { ...deps, raft, store, head: snapshot?.head });
+			const replayThrough = await readCommitFile(options.disk, options.dir, raft);
+			const loop = new RaftLoop(options, { ...deps, raft, store, head: snapshot?.head, replayThrough });
 			loop.scheduleStep();
 			return loop;
 		} catch (error) {
@@ -203,6 +217,11 @@ export class RaftLoop<Result> {
 
 	get isRunning(): boolean {
 		return this.#running;
+	}
+
+	/** See `LogState.isOutdated`. */
+	get isOutdated(): boolean {
+		return this.#isOutdated;
 	}
 
 	/**
@@ -234,6 +253,10 @@ export class RaftLoop<Result> {
 			if (this.#isReplacingLog && request.kind === "append" && request.entries.length > 0)
 				reply({ term, success: false, lastIndex, noRetryBackoff: false });
 			else this.raft.receive(request, { reply, state } satisfies IncomingRequest);
+
+			// Heartbeats have no commit index.
+			if (request.kind === "append" && request.commitIndex > 0 && request.from.id === this.raft.leader?.id)
+				this.#firstLeaderCommitIndex ??= request.commitIndex;
 		});
 		this.scheduleStep();
 	}
@@ -275,6 +298,7 @@ export class RaftLoop<Result> {
 		this.fullDisk.stop();
 		await this.#storing;
 		await this.applier.idle();
+		await this.#commitWriter.close();
 		await this.#store.close();
 	}
 
@@ -289,13 +313,28 @@ export class RaftLoop<Result> {
 	}
 
 	#step(): void {
+		// The server takes no part in the cluster until it has replayed its log.
+		if (this.applier.isReplaying) {
+			this.applier.applyCommitted();
+			if (this.applier.isReplaying) return;
+		}
+
 		this.#tick();
 		this.#handleOutputs(this.raft.takeOutputs());
 		if (!this.#isReplacingLog) this.applier.applyCommitted();
+		this.#isOutdated &&= !this.#hasCaughtUp();
 		this.#onStep(undefined);
-		this.raft.forgetApplied(this.applier.appliedIndex);
+		this.#commitWriter.update();
+		this.raft.forgetApplied(Math.min(this.applier.appliedIndex, this.raft.commitIndex));
 		if (this.#storing === undefined) this.#storing = this.#storePending();
 		this.#setTimer(this.raft.nextDueMs());
+	}
+
+	/** Returns whether the state has everything that was committed when this server first had a leader, or became one. */
+	#hasCaughtUp(): boolean {
+		const { raft, applier } = this;
+		const goal = raft.leadingSinceIndex ?? this.#firstLeaderCommitIndex;
+		return goal !== undefined && Math.min(raft.commitIndex, applier.appliedIndex) >= goal;
 	}
 
 	/** Stores all pending batches, and then any received snapshot. Never throws. */

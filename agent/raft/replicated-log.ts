@@ -74,6 +74,11 @@ export interface LogState {
 	 * must then call `verifyLeader` first.
 	 */
 	readonly isLeaseOver?: boolean;
+	/**
+	 * Set after a restart, until the server has caught up with a leader. Its state is then of unknown age, because the
+	 * server may have been down for any length of time.
+	 */
+	readonly isOutdated?: boolean;
 	/** Time since the last message from the leader. 0 on the leader. */
 	readonly lastContactMs: number;
 	readonly term: number;

@@ -131,6 +131,11 @@ export class Raft {
 		return this.#state.entries.lastIndex;
 	}
 
+	/** Index of the last entry that is on this server's disk. */
+	get durableIndex(): number {
+		return this.#state.entries.durableIndex;
+	}
+
 	/** Index of the last entry that is no longer in memory. */
 	get compactedIndex(): number {
 		return this.#state.entries.compactedIndex;

@@ -118,6 +118,11 @@ export function createRaftEngine(parts: {
 			else logger.info("there is space on the disk again", { dir });
 		},
 		onRepaired: (text) => logger.error(text),
+		onReplayUndone: (lastIndex) =>
+			logger.error(
+				"discarding committed writes that the leader does not have, because the cluster was recovered without this server or started from older data",
+				{ "last-entry": lastIndex },
+			),
 		onUnexpectedError: (step, error) => logger.error(`failed to ${step}; trying again`, { error: errorMessage(error) }),
 		onSnapshotFailed: (error) => logger.warn("failed to take a snapshot", { error: errorMessage(error) }),
 		onProgress: ({ stage, entryCount, totalCount }) =>

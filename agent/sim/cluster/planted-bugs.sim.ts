@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { crc32 } from "../../../lib/checksum/index.ts";
 import type { AppendFile, Clock, Disk } from "../../../lib/env/index.ts";
 import { raftRules, writeHardState } from "../../raft/index.ts";
+import { powerCuts } from "./power-cuts.ts";
 import { runCluster } from "./run.ts";
 import { damagedLastWrites, figure8, injectDataLoss, jumpingClocks, restartedVoters } from "./schedules.ts";
 import type { Sabotage } from "./world.ts";
@@ -20,7 +21,7 @@ const bugs: readonly {
 }[] = [
 	{
 		name: "a vote is given to a candidate with an older log (§5.4.1)",
-		firstSeed: 4,
+		firstSeed: 12,
 		sabotage: { rules: { ...raftRules, upToDate: () => true } },
 		found:
 			/committed entries are never removed|state machine safety|linearizability|log matching|terms do not decrease/,
@@ -46,7 +47,7 @@ const bugs: readonly {
 			}),
 		},
 		found: /state machine safety|linearizability|log matching|does not start/,
-		firstSeed: 27,
+		firstSeed: 28,
 	},
 	{
 		name: "damaged disks: checksums are ignored",
@@ -107,22 +108,28 @@ const bugs: readonly {
 		},
 		found: /state machine safety/,
 		run: { appendEntriesMax: 1 },
-		firstSeed: 6,
+		firstSeed: 10,
 	},
 	{
 		name: "entries of earlier terms are committed by counting (figure 8)",
 		sabotage: { rules: { ...raftRules, commitsByCounting: () => true } },
 		found: /state machine safety/,
 		run: { appendEntriesMax: 1, faults: figure8 },
-		firstSeed: 2,
+		firstSeed: 5,
 	},
 	{
 		name: "a restarted server has forgotten its vote, but not the term",
 		sabotage: { disk: (disk) => ({ ...forwarded(disk), writeAtomic: withoutVote(disk) }) },
 		found: /election safety/,
 		run: { faults: restartedVoters },
-		// About one seed in 20 finds it, and this is the first one that does.
-		firstSeed: 53,
+		// About one seed in 20 finds it.
+		firstSeed: 60,
+	},
+	{
+		name: "a restarted server trusts the stored commit index without comparing the term",
+		sabotage: { ignoresCommitTerm: true },
+		found: /state machine safety/,
+		run: { faults: powerCuts },
 	},
 ];
 

@@ -75,8 +75,8 @@ const bugs: readonly {
 		name: "a new leader changes the members before it has committed an entry (correction of thesis §4.1)",
 		run: { faults: competingMemberChanges, sabotage: { rules: { ...raftRules, mayChangeMembers: () => true } } },
 		found: /state machine safety|election safety/,
-		// About one seed in 20 finds it, and this is the first one that does.
-		firstSeed: 26,
+		// About one seed in 20 finds it.
+		firstSeed: 51,
 	},
 ];
 

@@ -2,7 +2,14 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { FakeDisk } from "../../../lib/env/testing/index.ts";
 import { brokenInvariantText, DiscoError } from "../../../lib/errors.ts";
 import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
-import { type Peer, RaftLog, type RaftLogOptions, type ReplicatedLog, type StateMachine } from "../../raft/index.ts";
+import {
+	type Peer,
+	RaftLog,
+	type RaftLogOptions,
+	type ReplicatedLog,
+	type StateMachine,
+	writeCommitFile,
+} from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
 import { Machine } from "../machine.ts";
 import type { Endpoints } from "./clients.ts";
@@ -18,6 +25,8 @@ const damageCodes: ReadonlySet<string> = new Set(["LOG_CORRUPT", "LOG_FORMAT_UNK
  * its header, so that only the last write is affected.
  */
 const lastWriteBytes = 40;
+
+const commitPath = "raft/commit";
 
 type Request = Parameters<RaftLog<CommandResult>["handle"]>[0];
 type Response = Awaited<ReturnType<RaftLog<CommandResult>["handle"]>>;
@@ -165,6 +174,21 @@ export class SimulatedServer implements NetworkNode {
 		if (newest !== undefined) this.#damage(newest, lastWriteBytes);
 	}
 
+	/** Replaces the stored commit index of a server that is off. */
+	async setCommitFile(position: { readonly index: number; readonly term: number }): Promise<void> {
+		const scratch = new FakeDisk();
+		await writeCommitFile(scratch, "raft", position);
+		const content = (await scratch.read(commitPath)) ?? new Uint8Array();
+		this.editCommitFile(() => content);
+	}
+
+	/** Changes the bytes of the file with the commit index, if it exists. */
+	editCommitFile(change: (bytes: Uint8Array) => Uint8Array): void {
+		if (!this.#disk.paths.includes(commitPath)) return;
+		this.#disk.edit(commitPath, change);
+		this.#world.trace(`${this.id} disk: ${commitPath} is changed`);
+	}
+
 	#damage(path: string, lastBytes?: number): void {
 		if (!this.#disk.damage(path, this.#world.random, lastBytes)) return;
 		this.hasDamage = true;
@@ -241,6 +265,9 @@ export class SimulatedServer implements NetworkNode {
 			...(sabotage?.rules === undefined ? {} : { rules: sabotage.rules }),
 			appendEntriesMax: world.options.appendEntriesMax,
 			onFailed: (error) => this.#onFailure(error),
+			// Committed entries are never lost here, so a server that has to undo its replay has applied other entries.
+			onReplayUndone: (index) =>
+				world.invariants.reportViolation(`state machine safety: ${this.id} replayed the uncommitted entry ${index}`),
 			onElected: (term) => world.invariants.recordElection(this.id, term),
 			onLeading: (isLeading) => {
 				leads = isLeading;

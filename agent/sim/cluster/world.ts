@@ -27,6 +27,8 @@ export interface Sabotage {
 	readonly trustsAddresses?: boolean;
 	/** Makes a server that lost its data vote like any other. */
 	readonly hidesCatchingUp?: boolean;
+	/** Makes a restarted server apply its log through the stored commit index, whatever the term of its entry there. */
+	readonly ignoresCommitTerm?: boolean;
 }
 
 export interface WorldOptions {
