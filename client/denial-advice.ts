@@ -1,10 +1,11 @@
-import { explainTokenText, missingTokenText } from "../lib/api/matched-texts.ts";
+import { explainTokenText, missingTokenText, uncheckedTokenText } from "../lib/api/matched-texts.ts";
 
 /** The accessor ID of the anonymous token, which applies to requests without a token. */
 const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
 
 /** Returns advice to append to an ACL denial message, or an empty string if no advice applies. */
 export function aclDenialAdvice(denial: string): string {
+	if (denial.includes(uncheckedTokenText)) return "";
 	if (denial.includes("ACL not found"))
 		return "; the token was deleted, has expired or never existed: use another token";
 

@@ -5,6 +5,7 @@ import type { AclConfig, RuntimeConfig } from "../config/index.ts";
 import { type Endpoints, type GuardedEndpoints, openToAll } from "../endpoints/index.ts";
 import { responseFilters } from "../http/index.ts";
 import type { AgentTokens } from "../local/index.ts";
+import type { LogState } from "../raft/index.ts";
 import {
 	createServerPermissions,
 	guardEndpoints,
@@ -35,6 +36,7 @@ export interface ReplaceableAccess extends Access {
 interface AccessDependencies {
 	readonly tokens: AgentTokens;
 	readonly store: StateStore;
+	readonly logState: () => LogState;
 	readonly clock: Clock;
 	/**
 	 * Collects the permissions that tokens use without a matching rule. It is filled only if `observesUses` returns true.
@@ -92,7 +94,7 @@ function createAccess(unguarded: Endpoints, config: RuntimeConfig, deps: AccessD
 function guardedAccess(
 	unguarded: Endpoints,
 	config: RuntimeConfig,
-	{ tokens, store, clock, uses, logger }: AccessDependencies,
+	{ tokens, store, logState, clock, uses, logger }: AccessDependencies,
 ): Access {
 	const { acl, datacenter } = config;
 	const tables = () => store.acl;
@@ -111,6 +113,10 @@ function guardedAccess(
 		defaultPolicy: acl.defaultPolicy,
 		clock,
 		findRemote: fromPrimary,
+		mayLackTokens: () => {
+			const { knownLeader, isOutdated = false } = logState();
+			return !config.compat && (!knownLeader || isOutdated);
+		},
 	});
 
 	const observed = observesUses(acl) ? observeServerPermissions(resolver, uses, acl.countsOnly) : resolver;

@@ -253,3 +253,13 @@ describe("sessions", () => {
 		await expect(serverWithSession(fields)).rejects.toThrow(message);
 	});
 });
+
+it("a stale read at a restarted server is older than any usual max_stale, but not than that of DNS", async () => {
+	const { endpoints, log } = await startServer();
+	const current = log.state();
+	log.state = () => ({ ...current, isOutdated: true });
+
+	const stale = { ...at, consistency: "stale" } as const;
+	const results = [await endpoints.kv.get("a", stale), endpoints.health.serviceNow?.("web", stale)];
+	expect(results.map((result) => (result?.lastContactMs ?? 0) / 86_400_000)).toEqual([30, 30]);
+});

@@ -40,7 +40,7 @@ import {
 	type WriteOptions,
 } from "../endpoints/index.ts";
 import { type Command, type CommandResult, encodeCommand, type StateQuota } from "../fsm/index.ts";
-import { paced, type ReplicatedLog } from "../raft/index.ts";
+import { type LogState, paced, type ReplicatedLog } from "../raft/index.ts";
 import { type AclSettings, aclEndpoints } from "../security/authorization/index.ts";
 import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../security/enrollment/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
@@ -107,6 +107,12 @@ interface ServerEndpointsOptions {
 
 const emptyAudience: EventAudience = { node: "", services: () => [] };
 
+/**
+ * The age that a restarted server adds for the unknown time that it was down. It is above any `max_stale` that asks for
+ * current data, and below the default for DNS, which prefers an old answer to none.
+ */
+const unknownAgeMs = 30 * 86_400_000;
+
 /** Creates the endpoints that read from this server's state and write through its log. */
 export function createServerEndpoints(options: ServerEndpointsOptions): Endpoints {
 	const { store, log, quota, datacenter, datacenters = createSingleDatacenter(options.datacenter, "") } = options;
@@ -129,8 +135,8 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 
 			const result = blocking.run(query, readOptions);
 			const { index, value } = result instanceof Promise ? await result : result;
-			const { knownLeader, lastContactMs } = log.state();
-			return { index, value, knownLeader, lastContactMs };
+			const state = log.state();
+			return { index, value, knownLeader: state.knownLeader, lastContactMs: stateAgeMs(state) };
 		},
 
 		// The synchronous fast path. It returns undefined whenever the read would have to wait or fail, and the caller then
@@ -139,7 +145,8 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			const isOtherDatacenter = requested !== "" && requested !== datacenter;
 			if (consistency === "consistent" || isOtherDatacenter) return undefined;
 
-			const { knownLeader, lastContactMs, isLeaseOver = false } = log.state();
+			const state = log.state();
+			const { knownLeader, isLeaseOver = false } = state;
 			if (consistency !== "stale") {
 				const isUnconfirmedLeader = !knownLeader || isLeaseOver || options.leadership?.isLeader() === false;
 				if (isUnconfirmedLeader) return undefined;
@@ -148,7 +155,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			const result = query(undefined);
 			return result instanceof Promise
 				? undefined
-				: { index: result.index, value: result.value, knownLeader, lastContactMs };
+				: { index: result.index, value: result.value, knownLeader, lastContactMs: stateAgeMs(state) };
 		},
 
 		async write(writeOptions, command) {
@@ -271,6 +278,11 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			},
 		},
 	};
+}
+
+/** Returns how outdated the state may be. Clients compare this value with their `max_stale`. */
+function stateAgeMs({ lastContactMs, isOutdated = false }: LogState): number {
+	return isOutdated ? unknownAgeMs + lastContactMs : lastContactMs;
 }
 
 /** Wraps a log so that it rejects snapshots that exceed the quota, because restoring one would stop every server. */

@@ -114,6 +114,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 		tokens,
 		clock: commonClock,
 		store: engine.store,
+		logState: () => engine.log.state(),
 		uses: deps.uses,
 		logger: logger.named("agent.acl"),
 	});

@@ -22,6 +22,9 @@ export const cannotConnectText = "cannot connect to";
 export const explainTokenText = "to see what the token needs";
 export const missingTokenText = "the request had no token";
 
+/** Part of the response to a token that a server does not know while its state may be outdated. */
+export const uncheckedTokenText = "the token cannot be checked";
+
 /** Parts of the names of disco's own sessions, which the timeline hides by default. */
 export const deploySessionPrefix = "disco deploy ";
 export const balancerSessionSuffix = " of disco's balancers";

@@ -13,6 +13,7 @@ const keyRead = { resource: "key", access: "read" } as const;
 
 interface Given {
 	readonly defaultPolicy?: DefaultPolicy;
+	readonly mayLackTokens?: () => boolean;
 	readonly findRemote?: (secret: string) => RemotePermissions | Promise<RemotePermissions>;
 }
 
@@ -67,6 +68,19 @@ describe("a token's permissions on a server", () => {
 		const second = permissions.getPermissions("secret-t");
 		tables.tokens.delete(5, "t");
 		await expect(second).rejects.toThrow("ACL not found");
+	});
+
+	it("cannot be checked if the tables may lack the token, which is still refused", () => {
+		let mayLackTokens = true;
+		const { source, tables } = start({ defaultPolicy: "allow", mayLackTokens: () => mayLackTokens });
+		tables.tokens.set(1, token("t", {}), 0);
+		const refusal = (message: RegExp) =>
+			expect.objectContaining({ code: "ACL_NOT_FOUND", message: expect.stringMatching(message) });
+
+		expect(source.getPermissions("secret-t").accessorId).toBe("t");
+		expect(() => source.getPermissions("other")).toThrow(refusal(/^ACL not found: the token cannot be checked/));
+		mayLackTokens = false;
+		expect(() => source.getPermissions("other")).toThrow(refusal(/^ACL not found$/));
 	});
 
 	it("follow every change of its policies, roles and the token itself", () => {

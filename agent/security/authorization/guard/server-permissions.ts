@@ -1,3 +1,4 @@
+import { uncheckedTokenText } from "../../../../lib/api/matched-texts.ts";
 import { inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../../lib/env/index.ts";
@@ -35,8 +36,10 @@ export function createServerPermissions(deps: {
 	 * if the token does not exist there either. If this function is absent, such tokens are treated as unknown.
 	 */
 	readonly findRemote?: ((secret: string) => MaybePromise<RemotePermissions>) | undefined;
+	/** Returns whether the tables may lack tokens that the cluster has. Such tokens are refused with another message. */
+	readonly mayLackTokens?: () => boolean;
 }): ServerPermissions {
-	const { hash, clock, findRemote } = deps;
+	const { hash, clock, findRemote, mayLackTokens = () => false } = deps;
 	const compiled = new PermissionsCache({ ...deps, countMax: cachedMax });
 	/** Permissions, keyed by the hash of the secret. They are valid only while `tables` and `index` are current. */
 	const cache = new BoundedMap<string, FoundPermissions>({ entriesMax: cachedMax });
@@ -70,7 +73,7 @@ export function createServerPermissions(deps: {
 		const token = tables.tokens.withSecret(secret).value;
 		if (token !== undefined) return compile(token, secret);
 		if (findRemote !== undefined) return convertRemote(findRemote(secret), secretHash);
-		if (secret !== anonymousToken.secretId) throw tokenNotFound();
+		if (secret !== anonymousToken.secretId) throw mayLackTokens() ? tokenUnchecked() : tokenNotFound();
 		return anonymousPermissions();
 	}
 
@@ -146,4 +149,12 @@ const noGrants = { policies: [], serviceIdentities: [], nodeIdentities: [], temp
 /** The message must match Consul's, because Consul agents compare it to decide whether to retry. */
 function tokenNotFound(): DiscoError {
 	return new DiscoError("ACL_NOT_FOUND", "ACL not found");
+}
+
+/** Keeps the code and Consul's text, so that no agent mistakes the refusal for an outage and applies `down_policy`. */
+function tokenUnchecked(): DiscoError {
+	return new DiscoError(
+		"ACL_NOT_FOUND",
+		`ACL not found: ${uncheckedTokenText}, because this server does not know it, and has no leader or has not caught up with it yet`,
+	);
 }
