@@ -1,0 +1,67 @@
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { program, startAgent, type TestAgent, temporaryDir } from "../agent/support.ts";
+import { previousBuild, releases } from "../cluster/previous-build.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
+
+// Runs every loop in the manual that waits for `disco status`, in a cluster whose warnings do not go away.
+
+const pages = ["README.md", ...globSync("docs/**/*.md")];
+const loops = pages.flatMap((page) => {
+	const lines = readFileSync(page, "utf8").match(/^ *(until|while) .*\bdisco status\b.*done$/gm) ?? [];
+	return lines.map((line) => ({ page, line: line.trim() }));
+});
+
+const network = newNetwork();
+const dir = temporaryDir();
+let server: TestAgent | undefined;
+
+/** Runs a script in which `sleep` ends the shell with exit code 99, so that a loop fails if it has to wait. */
+function runWithoutWaiting(script: string, address = server?.httpAddress) {
+	const functions = `disco() { "${process.execPath}" "${program}" "$@"; }; sleep() { exit 99; }`;
+	return outcome("bash", ["-euo", "pipefail", "-c", `${functions}; ${script}`], { env: { CONSUL_HTTP_ADDR: address } });
+}
+
+beforeAll(async () => {
+	await succeed("mount", ["-t", "tmpfs", "-o", "size=600m,mode=700", "tmpfs", dir]);
+	await succeed("fallocate", ["-l", "310m", join(dir, "filler")]);
+	server = await startAgent(`${network}.1`, { dir: join(dir, "data") });
+
+	const words = [process.execPath, await previousBuild(releases["0.7.0"])];
+	launchAgent(["-node=old", `-data-dir=${temporaryDir()}`, `-retry-join=${network}.1`], {
+		words,
+		host: `${network}.2`,
+	});
+
+	const hasOnlyBothWarnings = async () => {
+		const { Problems } = JSON.parse((await runWithoutWaiting("disco status -format=json")).stdout);
+		return String(Problems.map(({ Code }: { Code: string }) => Code).sort()) === "disk-low,version-differs";
+	};
+	await eventually("DISK_LOW and VERSION_DIFFERS", hasOnlyBothWarnings, 60_000);
+}, 180_000);
+
+afterAll(async () => {
+	await server?.kill("SIGKILL");
+	await succeed("umount", ["-l", dir]);
+});
+
+it("finds the loops of the guides", () => {
+	const expected = ["docs/start/toolkit.md", "docs/start/three-machines.md", "docs/topics/machines.md"];
+	expect(loops.map(({ page }) => page)).toEqual(expect.arrayContaining(expected));
+});
+
+it.each(loops)("$page ends with warnings: $line", async ({ line }) => {
+	expect((await runWithoutWaiting(line)).exitCode).toBe(0);
+});
+
+it.each(loops)("$page waits for the agent: $line", async ({ line }) => {
+	expect((await runWithoutWaiting(line, `${network}.3:8500`)).exitCode).toBe(99);
+});
+
+it("no page asks its readers to wait for a status without warnings", () => {
+	const asksForOk = /\b(until|when|check that)\b[^.\n]*\bstatus`? (is OK|reports (OK|no problem))/i;
+	expect(pages.filter((page) => asksForOk.test(readFileSync(page, "utf8")))).toEqual([]);
+});
