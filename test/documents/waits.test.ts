@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { program, startAgent, type TestAgent, temporaryDir } from "../agent/support.ts";
@@ -9,7 +9,8 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 
 // Runs every loop in the manual that waits for `disco status`, in a cluster whose warnings do not go away.
 
-const pages = ["README.md", ...globSync("docs/**/*.md")];
+const files = readdirSync("docs", { recursive: true, encoding: "utf8" }).map((name) => join("docs", name));
+const pages = ["README.md", ...files.filter((name) => name.endsWith(".md"))];
 const loops = pages.flatMap((page) => {
 	const lines = readFileSync(page, "utf8").match(/^ *(until|while) .*\bdisco status\b.*done$/gm) ?? [];
 	return lines.map((line) => ({ page, line: line.trim() }));
