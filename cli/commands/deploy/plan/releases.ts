@@ -102,7 +102,8 @@ export function findLaterAdditions(
 /**
  * Returns the history with `next` as its newest release. Services and hosts that `next` does not mention keep their
  * images from the last release, unless their keys are in `removed`. If no image has changed, the last release is
- * updated instead of adding a new one.
+ * updated instead of adding a new one. A deployment that brings the last one to further hosts replaces its release, so
+ * that one rollback undoes both.
  */
 export function addRelease(
 	releases: readonly Release[],
@@ -115,7 +116,28 @@ export function addRelease(
 
 	if (last !== undefined && !differsFromRelease(next.Images, last))
 		return [{ ...last, Images, ...(next.HasNewSettings && { HasNewSettings: true }) }, ...older];
-	return [{ Time: next.Time, Author: next.Author, Images }, ...releases].slice(0, releasesMax);
+
+	const earlier = continuesLastRelease(next, releases) ? older : releases;
+	return [{ Time: next.Time, Author: next.Author, Images }, ...earlier].slice(0, releasesMax);
+}
+
+/**
+ * Returns whether `next` changes only services that the last release has changed, and only on other hosts. The release
+ * before must have the images that `next` replaces, so that the history loses none.
+ */
+function continuesLastRelease(next: Release, [last, previous]: readonly Release[]): boolean {
+	if (last === undefined || previous === undefined) return false;
+
+	const listChangedKeys = ({ Images }: Release, before: Release) =>
+		Object.entries(Images).flatMap(([key, image]) => (differsFromRelease({ [key]: image }, before) ? key : []));
+	const lastChanges = listChangedKeys(last, previous).map((key) => key.split("@"));
+
+	return listChangedKeys(next, last).every((key) => {
+		const [service, node] = key.split("@");
+		const isContinued =
+			lastChanges.some(([name]) => name === service) && lastChanges.every(([, host]) => host !== node);
+		return isContinued && Object.hasOwn(previous.Images, key);
+	});
 }
 
 /**
