@@ -18,6 +18,11 @@ export interface Coverage extends ImageVersion {
 	readonly Earlier: readonly ImageVersion[];
 	/** When the first container with the current settings was created; 0 if no change of settings is known. */
 	readonly SettingsSinceMs: number;
+	/**
+	 * The short hashes of the settings that the machines which began this version have, and had before. A machine with
+	 * another hash has settings of its own.
+	 */
+	readonly Settings: readonly string[];
 	readonly IsRollback: boolean;
 	/** The command's options that select the project's files, such as `-f` and its value. */
 	readonly FileOptions: readonly string[];
@@ -30,6 +35,11 @@ export type ProjectCoverage = Readonly<Record<string, Coverage>>;
 
 export function shortImageId(id: string): string {
 	return id.replace(/^sha256:/, "").slice(0, 12);
+}
+
+/** Returns the beginning of Compose's hash of a container's settings. The whole hash would allow guessing secrets. */
+export function shortSettingsHash(labels: Readonly<Record<string, string | undefined>>): string {
+	return (labels["com.docker.compose.config-hash"] ?? "").slice(0, 4);
 }
 
 /** Returns whether a container on `node` still has an image or settings from before the current version. */
@@ -49,13 +59,15 @@ export function isLeftBehind(
 /** Parses a stored record. Invalid fields, which another program may have written, become empty. */
 export function parseCoverage(value: unknown): ProjectCoverage {
 	const services = Object.entries(toFields(value)).map(([service, each]) => {
-		const { Nodes, Replaced, Earlier, SettingsSinceMs, IsRollback, FileOptions, DeployOptions } = toFields(each);
+		const fields = toFields(each);
+		const { Nodes, Replaced, Earlier, SettingsSinceMs, Settings, IsRollback, FileOptions, DeployOptions } = fields;
 		const coverage: Coverage = {
-			...parseVersion(each),
+			...parseVersion(fields),
 			Nodes: toStrings(Nodes),
 			Replaced: toStrings(Replaced),
 			Earlier: Array.isArray(Earlier) ? Earlier.map(parseVersion) : [],
 			SettingsSinceMs: toTimeMs(SettingsSinceMs),
+			Settings: toStrings(Settings),
 			IsRollback: IsRollback === true,
 			FileOptions: toStrings(FileOptions),
 			DeployOptions: toStrings(DeployOptions),

@@ -1,5 +1,5 @@
 import type { ComposeContainer } from "../../lib/api/index.ts";
-import { shortImageId } from "../../lib/catalog/coverage.ts";
+import { shortImageId, shortSettingsHash } from "../../lib/catalog/coverage.ts";
 import { type Container, origin } from "../docker/container.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import type { Overview } from "../reconcile/types.ts";
@@ -29,14 +29,18 @@ export class ComposeContainers {
 	}
 
 	#record(container: Container): void {
-		const [Project, Service, oneOff, hash = ""] = ["project", "service", "oneoff", "config-hash"].map(
+		const [Project, Service, oneOff] = ["project", "service", "oneoff"].map(
 			(name) => container.labels[`com.docker.compose.${name}`],
 		);
 		// A container inherits the first two labels from an image that Compose has built.
 		if (!Project || !Service || oneOff !== "False") return;
 
 		const { imageId, createdAtMs } = origin(container);
-		const facts = { Image: shortImageId(imageId), Settings: hash.slice(0, 4), CreatedMs: Math.floor(createdAtMs) };
+		const facts = {
+			Image: shortImageId(imageId),
+			Settings: shortSettingsHash(container.labels),
+			CreatedMs: Math.floor(createdAtMs),
+		};
 		this.#byId.set(container.id, { Name: container.name, Project, Service, ...facts });
 	}
 }

@@ -1,7 +1,7 @@
 import type { RouteStatus, StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
 import type { Facts } from "../../lib/api/verdict/facts.ts";
-import { shortImageId } from "../../lib/catalog/coverage.ts";
+import { shortImageId, shortSettingsHash } from "../../lib/catalog/coverage.ts";
 import {
 	type DeploymentProgress,
 	type DeploymentResult,
@@ -225,7 +225,7 @@ export class ClusterModel {
 				...{ Name: container.name, Node: docker.node, Service: serviceOf(container) },
 				Project: container.description.Labels["com.docker.compose.project"] as string,
 				Image: shortImageId(container.image.Id),
-				Settings: container.description.Labels["com.docker.compose.config-hash"] as string,
+				Settings: shortSettingsHash(container.description.Labels),
 				CreatedMs: container.createdMs,
 			}));
 

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import type { Project, Service } from "../../cli/commands/deploy/plan/project.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
@@ -108,7 +109,7 @@ export class ComposeModel {
 			Labels: {
 				"com.docker.compose.project": this.#project.name,
 				"com.docker.compose.service": name,
-				[hashLabel]: JSON.stringify([image, environment, Mounts, NetworkMode]),
+				[hashLabel]: hash("sha256", JSON.stringify([image, environment, Mounts, NetworkMode])),
 			},
 			...("healthcheck" in definition && {
 				Healthcheck: { Test: ["CMD", "check"], ...(definition.healthcheck as object) },

@@ -19,12 +19,18 @@ interface Scenario {
 const on = (...nodes: string[]) => ({ nodes });
 const rollbackOn = (...nodes: string[]) => ({ nodes, isRollback: true });
 const withSetting = { ...good(1), setting: "new" };
+const withOwnSetting = { ...good(1), setting: "of m3" };
 
 /** Runs `work` while m3 is off. */
 async function withoutM3(world: World, work: () => Promise<unknown>): Promise<void> {
 	world.powerOff("m3");
 	await work();
 	await world.boot("m3");
+}
+
+/** Leaves m3 without a route, like a machine that runs only workers. */
+function removeRouteOfM3({ cluster }: World): void {
+	cluster.listRoutes = (own) => [{ ...own, Instances: own.Instances.filter(({ Node }) => Node !== "m3") }];
 }
 
 const missVersion2 = (world: World) => withoutM3(world, () => world.deploy(good(2), on("m1", "m2")));
@@ -53,6 +59,19 @@ const missed: Readonly<Record<string, Scenario>> = {
 			await missVersion2(world);
 			await world.deploy(good(3), on("m1", "m2"));
 			await world.deploy(good(3), rollbackOn("m1", "m2"));
+		},
+	},
+	"m3 has no route, and misses two deployments": {
+		async run(world) {
+			removeRouteOfM3(world);
+			await world.deploy(good(2), on("m1", "m2"));
+			await world.deploy(good(3), on("m1", "m2"));
+		},
+	},
+	"m3 has its own settings, and misses an image": {
+		async run(world) {
+			await world.composeUp(withOwnSetting, ["m3"]);
+			await missVersion2(world);
 		},
 	},
 	"only m2 catches up": {
@@ -220,6 +239,55 @@ const complete: Readonly<Record<string, Scenario>> = {
 				{ ...own, Address: "http://staging.test", Instances: own.Instances.filter(byNode(/m3/)) },
 			];
 			await world.deploy(good(2), on("m1", "m2"));
+		},
+	},
+	"m3 has its own settings, and those of the others change": {
+		async run(world) {
+			await world.deploy(withOwnSetting, on("m3"));
+			await world.deploy(withSetting, on("m1", "m2"));
+		},
+	},
+	"m3 is another installation without a route, and the two take turns": {
+		async run(world) {
+			removeRouteOfM3(world);
+			await world.composeUp(withOwnSetting, ["m3"]);
+			for (const number of [2, 3]) {
+				await world.deploy(good(number), on("m1", "m2"));
+				await world.deploy({ ...withOwnSetting, number }, on("m3"));
+			}
+			await world.deploy(good(4), on("m1", "m2"));
+		},
+	},
+	"the only machine with a deployment is off": {
+		async run(world) {
+			await world.deploy(withSetting, on("m1"));
+			await world.deploy(good(1), on("m1"));
+			world.powerOff("m1");
+		},
+	},
+	"a release that went machine by machine is rolled back": {
+		async run(world) {
+			await world.deploy(good(1));
+			await oneByOne(world, good(2));
+			await world.deploy(good(2), { isRollback: true });
+			expect(describeMachines(world)).toBe("v1 v1 v1");
+		},
+	},
+	"the first release goes to two machines in turn, and each is rolled back": {
+		nodes: ["m1", "m2"],
+		async run(world) {
+			for (const node of ["m1", "m2"]) await world.deploy(good(2), on(node));
+			for (const node of ["m2", "m1"]) await world.deploy(good(2), rollbackOn(node));
+			expect(describeMachines(world)).toBe("v1 v1 none");
+		},
+	},
+	"a release is rolled back after m3 has caught up": {
+		async run(world) {
+			await world.deploy(good(1));
+			await missVersion2(world);
+			await world.deploy(good(2), on("m3"));
+			await world.deploy(good(2), { isRollback: true });
+			expect(describeMachines(world)).toBe("v1 v1 v1");
 		},
 	},
 	"m3 has disco 0.8.0, and is deployed last": {

@@ -28,12 +28,18 @@ export function findLeftBehind(
 		// An older container can have the current settings, for example after a change was reverted.
 		const settings = own.flatMap(({ Node, Settings }) => (coverage.Nodes.includes(Node) && Settings) || []);
 		const isOutdated = (container: PlacedContainer) => {
-			const SettingsSinceMs = settings.includes(container.Settings) ? 0 : coverage.SettingsSinceMs;
+			const mayLackSettings = !settings.includes(container.Settings) && !hasOwnSettings(coverage, container);
+			const SettingsSinceMs = mayLackSettings ? coverage.SettingsSinceMs : 0;
 			return isLeftBehind({ ...coverage, SettingsSinceMs }, container.Node, container);
 		};
 
-		return own.filter(isOutdated).filter(({ Node }) => !servesOtherSite(Node, coverage, containers, routes));
+		return own.filter(isOutdated).filter((each) => isSameInstallation(each, coverage, containers, routes));
 	});
+}
+
+/** Returns whether a container has settings that the deployed machines have never had, so their files do not apply. */
+export function hasOwnSettings(coverage: Coverage, { Settings }: PlacedContainer): boolean {
+	return Settings !== "" && !coverage.Settings.includes(Settings);
 }
 
 /** Also accepts the versions that the covered machines run now, because plain Compose may have changed them. */
@@ -49,19 +55,22 @@ function withRunningImages(coverage: Coverage, containers: readonly PlacedContai
 }
 
 /**
- * Returns whether the project has routes on `node`, and shares none of them with a covered machine. It is then another
- * installation with the same name, such as one for staging.
+ * Returns whether a container belongs with the covered machines, and not to another installation with the same name,
+ * such as one for staging. Its machine must share a route with them. If it has no route, it must share their settings.
  */
-function servesOtherSite(
-	node: string,
-	{ Nodes }: Coverage,
+function isSameInstallation(
+	container: PlacedContainer,
+	coverage: Coverage,
 	containers: readonly PlacedContainer[],
 	routes: readonly Route[],
 ): boolean {
+	const { Node: node } = container;
 	// An instance's default ID is HOST:CONTAINER:PORT.
 	const names = containers.filter(({ Node }) => Node === node).map(({ Name }) => `:${Name}:`);
 	const served = routes.filter(({ Instances }) =>
 		Instances.some(({ ID, Node }) => Node === node && names.some((name) => ID.includes(name))),
 	);
-	return served.length > 0 && !served.some(({ Instances }) => Instances.some(({ Node }) => Nodes.includes(Node)));
+
+	if (served.length === 0) return !hasOwnSettings(coverage, container);
+	return served.some(({ Instances }) => Instances.some(({ Node }) => coverage.Nodes.includes(Node)));
 }

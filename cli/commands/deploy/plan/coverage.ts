@@ -1,9 +1,17 @@
 /** Decides what a completed command changes in the record of a service's coverage. Does no I/O. */
-import { type Coverage, type ImageVersion, isLeftBehind, shortImageId } from "../../../../lib/catalog/coverage.ts";
+import {
+	type Coverage,
+	type ImageVersion,
+	isLeftBehind,
+	shortImageId,
+	shortSettingsHash,
+} from "../../../../lib/catalog/coverage.ts";
 import { type Container, isAmong } from "./container.ts";
 
 /** A rollback can reach this many earlier versions. */
 const earlierMax = 3;
+/** The number of hashes of settings that a record keeps. */
+const settingsMax = 20;
 /** The options without which a machine may not get the new image. */
 const fetchOptions = ["-build", "-pull"];
 
@@ -59,6 +67,7 @@ function beginVersion(
 		...command,
 		Nodes: results.map(({ node }) => node),
 		SettingsSinceMs: changed.some(hasNewSettings) ? sinceMs : SettingsSinceMs,
+		Settings: traceSettings(coverage?.Settings ?? [], changed),
 	};
 
 	// A machine that has missed the last image still needs the options that fetched it.
@@ -79,6 +88,16 @@ function beginVersion(
 		Earlier: without([previous, ...Earlier], current).slice(0, earlierMax),
 		...(command.IsRollback && { DeployOptions: allOptions }),
 	};
+}
+
+/** Continues the history of settings, or begins a new one if these machines have had other settings. */
+function traceSettings(history: readonly string[], changed: readonly HostResult[]): readonly string[] {
+	const listHashes = (side: "before" | "after") =>
+		changed.flatMap((result) => result[side].map(({ Config }) => shortSettingsHash(Config.Labels ?? {})));
+
+	const replaced = listHashes("before");
+	const older = replaced.some((hash) => history.includes(hash)) ? history : [];
+	return unite([...listHashes("after"), ...replaced], older).slice(0, settingsMax);
 }
 
 function catchUp(coverage: Coverage, results: readonly HostResult[], command: CommandLine): Coverage {

@@ -3,7 +3,7 @@ import { deploymentKey } from "../../../catalog/deployments.ts";
 import { groupBy } from "../../../collections/group-by.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
-import { findLeftBehind, listReportedContainers, type PlacedContainer } from "../left-behind.ts";
+import { findLeftBehind, hasOwnSettings, listReportedContainers, type PlacedContainer } from "../left-behind.ts";
 import { shellWord } from "../shell-word.ts";
 
 /** The maximum number of services that a message lists. */
@@ -49,16 +49,20 @@ export function findMissedDeployments({ deployments, tools, routes }: Facts): re
 	const byProject = groupBy(listReportedContainers(tools), ({ Project }) => Project);
 
 	return recorded.flatMap(([project, { Coverage = {}, Pending }]) => {
-		// An unfinished service has its own warning.
-		const missed = findLeftBehind(Coverage, byProject.get(project) ?? [], routes).filter(
-			({ Service, Node }) => !Object.hasOwn(Pending, `${Service}@${Node}`),
+		const reported = byProject.get(project) ?? [];
+		const isComparable = (service: string) =>
+			reported.some(({ Service, Node }) => Service === service && Coverage[service]?.Nodes.includes(Node));
+
+		// An unfinished service has its own warning. While all covered machines are silent, their version is unknown.
+		const missed = findLeftBehind(Coverage, reported, routes).filter(
+			({ Service, Node }) => !Object.hasOwn(Pending, `${Service}@${Node}`) && isComparable(Service),
 		);
 
 		return [...groupBy(missed, ({ Node }) => Node)].map(([node, containers]) => {
 			const services = [...new Set(containers.map(({ Service }) => Service))].sort();
 			return warning(
 				"deploy-missed",
-				`${node} has missed the last deployment of ${project}, and runs another version of ${services.join(", ")}`,
+				`${node} has missed the last deployment of ${project}, and may run another version of ${services.join(", ")}`,
 				adviseCatchUp(Coverage, containers),
 				about("cluster", `${project}@${node}`),
 			);
@@ -70,13 +74,20 @@ export function findMissedDeployments({ deployments, tools, routes }: Facts): re
 function adviseCatchUp(services: ProjectCoverage, containers: readonly PlacedContainer[]): string {
 	const steps = containers.flatMap((container) => {
 		const coverage = services[container.Service];
-		return coverage === undefined ? [] : { service: container.Service, command: formatCommand(coverage, container) };
+		if (coverage === undefined) return [];
+
+		const isSpecial = hasOwnSettings(coverage, container);
+		const command = formatCommand(isSpecial ? { ...coverage, FileOptions: [] } : coverage, container);
+		return { service: container.Service, command, isSpecial };
 	});
 
 	const commands = [...groupBy(steps, ({ command }) => command)].map(([command, group]) => {
 		const names = [...new Set(group.map(({ service }) => shellWord(service)))].sort();
 		return `${command} ${names.join(" ")}`;
 	});
+
+	if (steps.some(({ isSpecial }) => isSpecial))
+		return `this machine has its own settings, so add the options that select its files, such as -f or -env-file, to ${commands.join(" && ")}`;
 	return `run ${commands.join(" && ")}; use the files of the version that the other machines run`;
 }
 
