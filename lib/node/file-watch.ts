@@ -21,6 +21,8 @@ export class FileWatch {
 	readonly #roots: readonly string[];
 	readonly #onChange: () => void;
 	#watchers: FSWatcher[] = [];
+	/** The devices and inodes that the roots had when the watchers were created. */
+	#identities = "";
 	#state: "closed" | "watching" | "unavailable" = "closed";
 
 	constructor(roots: readonly string[], onChange: () => void) {
@@ -33,9 +35,15 @@ export class FileWatch {
 	 * example because they are too many, and the chore must then keep polling.
 	 */
 	arm(): boolean {
-		if (this.#state !== "closed") return this.#state === "watching";
+		if (this.#state === "unavailable") return false;
 
 		try {
+			// A mount over a root causes no event, and leaves the watchers on the covered files.
+			const identities = this.#roots.map(identify).join();
+			if (this.#state === "watching" && identities === this.#identities) return true;
+
+			this.close();
+			this.#identities = identities;
 			const targets = findTargets(this.#roots);
 			for (const [path, names] of targets ?? []) this.#watch(path, names);
 			this.#state = targets === undefined ? "unavailable" : "watching";
@@ -66,6 +74,11 @@ export class FileWatch {
 		for (const watcher of this.#watchers.splice(0)) watcher.close();
 		this.#state = "closed";
 	}
+}
+
+function identify(path: string): string {
+	const stats = statSync(path, { throwIfNoEntry: false });
+	return `${stats?.dev}:${stats?.ino}`;
 }
 
 /** Returns undefined if there are too many entries below the roots. */
