@@ -209,15 +209,16 @@ it("lists a new client", async () => {
 	client.close();
 });
 
-it("stops without waiting for a held renewal, and holds none if it limits the connections of clients", async () => {
-	const renewals = async (args: readonly string[]) => {
+it("stops without waiting for a held renewal, and holds none behind a proxy or with a limit on connections", async () => {
+	const renewals = async (args: readonly string[], headers = {}) => {
 		const { address, stop } = await startAgent({ args });
 		const url = `http://${address}/v1/disco/announce`;
 		const body = JSON.stringify({ Name: "tool", ID: "1", StartedAt: new Date(0).toISOString(), ValidMs: 5_000 });
-		const kind = (await fetch(url, { method: "PUT", body })).headers.get("x-disco-renewable");
+		const kind = (await fetch(url, { method: "PUT", body, headers })).headers.get("x-disco-renewable");
 		return { kind, stop, hold: () => fetch(`${url}?renew=1-0&hold`, { method: "PUT" }) };
 	};
 	expect((await renewals(["-hcl=limits { http_max_conns_per_client = 5 }"])).kind).toBe("true");
+	expect((await renewals([], { "x-forwarded-for": "127.0.0.1" })).kind).toBe("true");
 
 	// The second request ends the first, which shows that both have arrived.
 	const { kind, stop, hold } = await renewals([]);

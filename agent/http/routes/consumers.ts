@@ -1,5 +1,6 @@
 import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
+import { ipNetworks } from "../../../lib/net/ip-networks.ts";
 import { announcementBody, announcementBytesMax, toAnnouncement } from "../../datacenter/index.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../handler/body.ts";
@@ -15,6 +16,8 @@ import { requireFamily } from "./families.ts";
  */
 const tracesDefault = 10;
 const tracesMax = 100;
+
+const loopback = ipNetworks(["127.0.0.0/8", "::1/128"]);
 
 const subjectKinds = ["service", "node", "key", "prefix"] as const;
 
@@ -134,8 +137,15 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	if (outcome === "incomplete") return unknownAnnouncement();
 
 	// A held renewal needs a connection of its own, which could be the one that a client's limit leaves for its queries.
-	const renewable = config.connectionsPerClientMax ? "true" : "held";
+	const renewable = isDirectlyConnected(request) && !config.connectionsPerClientMax ? "held" : "true";
 	return empty(200, { "X-Disco-Renewable": renewable, "X-Disco-Updatable": "true" });
+}
+
+/** Returns whether the connection closes when the tool dies. It may not across a network or a proxy. */
+function isDirectlyConnected(request: ApiRequest): boolean {
+	const address = request.connectionAddress();
+	const isUnixSocket = address === "";
+	return (isUnixSocket || loopback.has(address)) && request.headers["x-forwarded-for"] === undefined;
 }
 
 function unknownAnnouncement(): Reply {

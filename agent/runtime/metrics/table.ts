@@ -39,7 +39,7 @@ export const agentMetrics = {
 	"api.http": {
 		type: "summary",
 		unit: "milliseconds",
-		help: "Time to serve HTTP requests, by method and path pattern.",
+		help: "Time to serve HTTP requests, by method and path pattern. Includes the wait of blocking queries, and that of `v1_disco_announce`, which is up to 25 seconds.",
 	},
 	"autopilot.failure_tolerance": {
 		type: "gauge",
