@@ -101,6 +101,8 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	let nextComparison: Timer | undefined;
 	let urgentWrites: Promise<unknown> = Promise.resolve();
 	let failures = 0;
+	let hasComparedAll = false;
+	let incompleteCount = 0;
 	let closed = false;
 
 	function pushAll(changed: Iterable<string>, checkIds?: readonly string[]): Promise<unknown> {
@@ -157,7 +159,10 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 			compare().then(
 				(isComplete) => {
 					failures = 0;
-					if (isBehind && !isComplete) return scheduleComparison(retryPauseMs(1, random, isBehind));
+					// The catalog may hold entries from before the start, until one comparison has skipped nothing.
+					if (!isComplete && (isBehind || !hasComparedAll))
+						return scheduleComparison(retryPauseMs(isBehind ? 1 : ++incompleteCount, random, isBehind));
+					hasComparedAll = true;
 					endCatchUp();
 
 					const intervalMs = options.compareIntervalMs ?? compareIntervalMsDefault;

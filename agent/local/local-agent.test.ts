@@ -451,6 +451,24 @@ describe("local agent", () => {
 		expect(await describeCatalog(endpoints)).not.toHaveProperty("s");
 	});
 
+	it("ends maintenance in the catalog if it is disabled during the first comparison", async () => {
+		const store = createDiskStore(new FakeDisk(), "/data");
+		const first = await start({ store });
+		await first.nodeMaintenance(true, "reboot", "");
+		first.close();
+
+		const node: Endpoints["catalog"]["node"] = async (...args) => {
+			await new Promise<void>((resolve) => clock.after(100, resolve));
+			return endpoints.catalog.node(...args);
+		};
+		const second = await start({ store, endpoints: { ...endpoints, catalog: { ...endpoints.catalog, node } } });
+		await clock.advanceAsync(50);
+		await second.nodeMaintenance(false, "", "");
+
+		await clock.advanceAsync(2_000);
+		expect(await describeCatalog(endpoints)).toEqual({ "": ["serfHealth=passing"] });
+	});
+
 	it("keeps acknowledged registrations after a crash, and the state of a TTL check until it expires", async () => {
 		const disk = new FakeDisk();
 		const store = createDiskStore(disk, "/data");
