@@ -12,23 +12,37 @@ const fileName = "commit";
 /** The file is written this long after a commit, and so at most once in this time. */
 const writeDelayMs = 1_000;
 
-export async function writeCommitFile(disk: Disk, dir: string, { index, term }: Position): Promise<void> {
-	await disk.writeAtomic(`${dir}/${fileName}`, encodeChecked({ index, term }));
+interface StoredCommit extends Position {
+	/** When the file was written, in milliseconds since the Unix epoch. The state was current at about that time. */
+	readonly atMs: number;
+}
+
+/** What a server knew when it stopped. A field is missing if the file does not tell it. */
+export interface LastCommit {
+	readonly replayThrough?: Position;
+	readonly atMs?: number;
+}
+
+export async function writeCommitFile(disk: Disk, dir: string, { index, term, atMs }: StoredCommit): Promise<void> {
+	await disk.writeAtomic(`${dir}/${fileName}`, encodeChecked({ index, term, atMs }));
 }
 
 /**
  * Returns the stored position if the log has that entry after its snapshot. An entry with the same index and term is
  * the same entry, and has the same predecessors (Raft §5.3), so all of them are committed.
  */
-export async function readCommitFile(disk: Disk, dir: string, raft: Raft): Promise<Position | undefined> {
+export async function readCommitFile(disk: Disk, dir: string, raft: Raft): Promise<LastCommit> {
 	const path = `${dir}/${fileName}`;
-	const stored = decodeChecked(await disk.read(path)) as Position | undefined;
-	if (stored === undefined || stored.index <= raft.commitIndex) return undefined;
-	if (raft.termAt(stored.index) === stored.term) return stored;
+	const stored = decodeChecked(await disk.read(path)) as StoredCommit | undefined;
+	if (stored === undefined) return {};
+
+	const { index, term, atMs } = stored;
+	if (index <= raft.commitIndex) return { atMs };
+	if (raft.termAt(index) === term) return { replayThrough: { index, term }, atMs };
 
 	// The log was shortened or replaced. The file must not match an unrelated entry that the log gets later.
 	await disk.remove(path);
-	return undefined;
+	return {};
 }
 
 interface CommitWriterOptions {
@@ -36,7 +50,7 @@ interface CommitWriterOptions {
 	readonly disk: Disk;
 	readonly dir: string;
 	readonly raft: Raft;
-	/** The result of `readCommitFile`. */
+	/** The position that `readCommitFile` has returned. */
 	readonly stored: Position | undefined;
 	/** Called for the first of consecutive failures. */
 	readonly onError: (error: unknown) => void;
@@ -92,12 +106,12 @@ export class CommitWriter {
 
 	/** Never throws, because the log works without the file. The next `update` retries a failed write. */
 	async #write(): Promise<void> {
-		const { disk, dir, onError } = this.#options;
+		const { clock, disk, dir, onError } = this.#options;
 		const position = this.#findNewer();
 		if (position === undefined) return;
 
 		try {
-			await writeCommitFile(disk, dir, position);
+			await writeCommitFile(disk, dir, { ...position, atMs: clock.nowMs() });
 			this.#stored = position;
 			this.#isFailing = false;
 		} catch (error) {

@@ -529,6 +529,9 @@ describe("a server that restarts without a quorum", () => {
 
 		const log = await servers.start(id);
 		expect(log.state().isOutdated).toBe(true);
+		// The last commit was stored during the pause before the stop.
+		expect(log.state().downtimeMs).toBeGreaterThanOrEqual(300);
+		expect(log.state().downtimeMs).toBeLessThanOrEqual(2_800);
 		await servers.clock.advanceAsync(500);
 		expect(log.state().isOutdated).toBe(false);
 	});

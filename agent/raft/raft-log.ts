@@ -188,6 +188,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			knownLeader: raft.leader !== undefined,
 			isLeaseOver: raft.isLeaseOver,
 			isOutdated: loop.isOutdated,
+			downtimeMs: loop.downtimeMs,
 			lastContactMs: leading ? 0 : clock.monotonicMs() - (raft.lastContactMs ?? this.#startedMs),
 			term: raft.term,
 			lastIndex: raft.lastIndex + indexOffset,

@@ -118,6 +118,8 @@ export class RaftLoop<Result> {
 	readonly #proposals: Proposals<Result>;
 	readonly #commitWriter: CommitWriter;
 	readonly fullDisk: FullDisk;
+	/** See `LogState.downtimeMs`. */
+	readonly downtimeMs: number | undefined;
 	/** Called after every step, and once with the error when the loop stops permanently. */
 	readonly #onStep: (failure: DiscoError | undefined) => void;
 
@@ -159,6 +161,7 @@ export class RaftLoop<Result> {
 			readonly store: RaftStore;
 			readonly head: SnapshotHead | undefined;
 			readonly replayThrough: Position | undefined;
+			readonly downtimeMs: number | undefined;
 			readonly proposals: Proposals<Result>;
 			readonly onStep: (failure: DiscoError | undefined) => void;
 		},
@@ -174,6 +177,7 @@ export class RaftLoop<Result> {
 		const onFailed = (error: unknown) => this.#fail(error);
 		this.applier = new Applier({ ...options, ...deps, onResume, onFailed });
 		this.#isOutdated = deps.raft.lastIndex > 0;
+		this.downtimeMs = deps.downtimeMs;
 
 		const onError = (error: unknown) => options.onUnexpectedError?.("store the commit index", error);
 		this.#commitWriter = new CommitWriter({ ...options, raft: deps.raft, stored: deps.replayThrough, onError });
@@ -205,8 +209,9 @@ export class RaftLoop<Result> {
 			const { appendEntriesMax = appendEntriesMaxDefault } = options;
 			const limits = { appendEntriesMax, appendBytesMax, inFlightMax };
 			const raft = new Raft({ self, timings, limits, random, rules }, restored, clock.monotonicMs());
-			const replayThrough = await readCommitFile(options.disk, options.dir, raft);
-			const loop = new RaftLoop(options, { ...deps, raft, store, head: snapshot?.head, replayThrough });
+			const { replayThrough, atMs = Number.POSITIVE_INFINITY } = await readCommitFile(options.disk, options.dir, raft);
+			const downtimeMs = atMs <= clock.nowMs() ? clock.nowMs() - atMs : undefined;
+			const loop = new RaftLoop(options, { ...deps, raft, store, head: snapshot?.head, replayThrough, downtimeMs });
 			loop.scheduleStep();
 			return loop;
 		} catch (error) {
@@ -334,7 +339,9 @@ export class RaftLoop<Result> {
 	#hasCaughtUp(): boolean {
 		const { raft, applier } = this;
 		const goal = raft.leadingSinceIndex ?? this.#firstLeaderCommitIndex;
-		return goal !== undefined && Math.min(raft.commitIndex, applier.appliedIndex) >= goal;
+		// A restarted leader sends the index of its snapshot, until it has committed an entry of its own term (§8).
+		const index = Math.min(raft.commitIndex, applier.appliedIndex);
+		return goal !== undefined && index >= goal && raft.termAt(index) === raft.term;
 	}
 
 	/** Stores all pending batches, and then any received snapshot. Never throws. */

@@ -75,10 +75,12 @@ export interface LogState {
 	 */
 	readonly isLeaseOver?: boolean;
 	/**
-	 * Set after a restart, until the server has caught up with a leader. Its state is then of unknown age, because the
-	 * server may have been down for any length of time.
+	 * Set after a restart, until the server has caught up with a leader. Its state is then older than its last contact
+	 * suggests.
 	 */
 	readonly isOutdated?: boolean;
+	/** The time from the last stored commit to this server's start. Undefined if that is unknown. */
+	readonly downtimeMs?: number | undefined;
 	/** Time since the last message from the leader. 0 on the leader. */
 	readonly lastContactMs: number;
 	readonly term: number;

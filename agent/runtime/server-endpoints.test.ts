@@ -254,12 +254,15 @@ describe("sessions", () => {
 	});
 });
 
-it("a stale read at a restarted server is older than any usual max_stale, but not than that of DNS", async () => {
+it.each([
+	["its downtime", 2 * 86_400_000, 2],
+	["30 days if that is unknown", undefined, 30],
+])("a stale read at a restarted server is as old as %s", async (_, downtimeMs, days) => {
 	const { endpoints, log } = await startServer();
 	const current = log.state();
-	log.state = () => ({ ...current, isOutdated: true });
+	log.state = () => ({ ...current, isOutdated: true, downtimeMs });
 
 	const stale = { ...at, consistency: "stale" } as const;
 	const results = [await endpoints.kv.get("a", stale), endpoints.health.serviceNow?.("web", stale)];
-	expect(results.map((result) => (result?.lastContactMs ?? 0) / 86_400_000)).toEqual([30, 30]);
+	expect(results.map((result) => (result?.lastContactMs ?? 0) / 86_400_000)).toEqual([days, days]);
 });

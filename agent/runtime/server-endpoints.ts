@@ -108,8 +108,8 @@ interface ServerEndpointsOptions {
 const emptyAudience: EventAudience = { node: "", services: () => [] };
 
 /**
- * The age that a restarted server adds for the unknown time that it was down. It is above any `max_stale` that asks for
- * current data, and below the default for DNS, which prefers an old answer to none.
+ * The age that a restarted server adds if it does not know how long it was down. It is above any `max_stale` that asks
+ * for current data, and below the default for DNS, which prefers an old answer to none.
  */
 const unknownAgeMs = 30 * 86_400_000;
 
@@ -281,8 +281,8 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 }
 
 /** Returns how outdated the state may be. Clients compare this value with their `max_stale`. */
-function stateAgeMs({ lastContactMs, isOutdated = false }: LogState): number {
-	return isOutdated ? unknownAgeMs + lastContactMs : lastContactMs;
+function stateAgeMs({ lastContactMs, isOutdated = false, downtimeMs = unknownAgeMs }: LogState): number {
+	return isOutdated ? downtimeMs + lastContactMs : lastContactMs;
 }
 
 /** Wraps a log so that it rejects snapshots that exceed the quota, because restoring one would stop every server. */

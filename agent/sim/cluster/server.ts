@@ -177,7 +177,7 @@ export class SimulatedServer implements NetworkNode {
 	/** Replaces the stored commit index of a server that is off. */
 	async setCommitFile(position: { readonly index: number; readonly term: number }): Promise<void> {
 		const scratch = new FakeDisk();
-		await writeCommitFile(scratch, "raft", position);
+		await writeCommitFile(scratch, "raft", { ...position, atMs: 0 });
 		const content = (await scratch.read(commitPath)) ?? new Uint8Array();
 		this.editCommitFile(() => content);
 	}
