@@ -12,7 +12,7 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 const files = readdirSync("docs", { recursive: true, encoding: "utf8" }).map((name) => join("docs", name));
 const pages = ["README.md", ...files.filter((name) => name.endsWith(".md"))];
 const loops = pages.flatMap((page) => {
-	const lines = readFileSync(page, "utf8").match(/^ *(until|while) .*\bdisco status\b.*done$/gm) ?? [];
+	const lines = readFileSync(page, "utf8").match(/^(\w+=.*\n)? *(until|while) .*\bdisco status\b.*done$/gm) ?? [];
 	return lines.map((line) => ({ page, line: line.trim() }));
 });
 
@@ -60,6 +60,18 @@ it.each(loops)("$page ends with warnings: $line", async ({ line }) => {
 
 it.each(loops)("$page waits for the agent: $line", async ({ line }) => {
 	expect((await runWithoutWaiting(line, `${network}.3:8500`)).exitCode).toBe(99);
+});
+
+it.each(loops)("$page waits if the command fails: $line", async ({ line }) => {
+	expect((await runWithoutWaiting(`export CONSUL_HTTP_TOKEN_FILE=${dir}/none; ${line}`)).exitCode).toBe(99);
+});
+
+it("the wait for a machine continues while its services are in maintenance", async () => {
+	const line = loops.find(({ page }) => page === "docs/topics/machines.md")?.line;
+	const { exitCode, stdout } = await runWithoutWaiting(
+		`disco maint -enable; trap "disco maint -disable" EXIT; ${line}`,
+	);
+	expect([exitCode, stdout]).toEqual([99, expect.stringMatching(/^WARNING.*^Codes:.*MAINTENANCE/ms)]);
 });
 
 it("no page asks its readers to wait for a status without warnings", () => {
