@@ -89,6 +89,8 @@ function computeFailureTolerance(facts: Facts): number {
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
 	if (facts.leader === "") return 0;
 
-	const aliveCount = voters.filter(({ isAlive }) => isAlive).length;
-	return Math.max(0, aliveCount - requiredServerCount(voters.length, facts));
+	const workingCount = voters.filter(
+		({ name, isAlive }) => isAlive && !reportsWriteFailure(name, facts.members),
+	).length;
+	return Math.max(0, workingCount - requiredServerCount(voters.length, facts));
 }

@@ -162,7 +162,7 @@ function describeRestartStep(lostVoters: readonly ServerFact[]): string {
 			: ` ${formatNames(replacedVoters)} ${areRunning} previous data. The other servers must return before the cluster can continue, because they may be the only ones with the newest writes.`;
 
 	const theirData = lostVoters.length === 1 ? "its data directory" : "their data directories";
-	return `1. Start ${formatNames(lostVoters)} again with ${theirData}. If that works, you are done.${missingDataNote}`;
+	return `1. Start ${formatNames(lostVoters)} again with ${theirData}. If that works, you are done. If the addresses have changed, run disco join with the new ones.${missingDataNote}`;
 }
 
 /** Returns step 2 of the recovery, which continues with the survivors alone. The caller appends `peers.json`. */
