@@ -107,6 +107,13 @@ class Servers {
 	}
 }
 
+/** A state machine that a recovery changes without a log entry, as it changes the state of a secure cluster. */
+class RecoveryRecorder extends Recorder {
+	serversReplaced(index: number, serverIds: readonly string[]): void {
+		this.applied.push([index, `only ${serverIds.join(", ")}`]);
+	}
+}
+
 describe("the log of several servers", () => {
 	it("applies in order, returns the index and the result, and replicates to followers", async () => {
 		const servers = new Servers();
@@ -454,6 +461,55 @@ describe("the log of several servers", () => {
 		expect(alone.cluster().configuration.servers.map(({ id }) => id)).toEqual(["a"]);
 		expect(servers.machines.get("a")?.applied.map(([, text]) => text)).toContain("x");
 		expect(await disk?.read("raft/peers.json")).toBeUndefined();
+	});
+
+	it.each([
+		{ when: "immediately", restarts: false },
+		{ when: "after a power cut", restarts: true },
+	])("a server that joins $when gets the changes of a peers.json recovery", async ({ restarts }) => {
+		const servers = new Servers();
+		const leader = await servers.cluster(["a", "b", "c"]);
+		await servers.during(leader.propose(bytes("x")));
+		for (const log of servers.logs.values()) await log.close();
+		servers.logs.clear();
+
+		const disk = servers.disks.get("a") as FakeDisk;
+		await disk.writeAtomic("raft/peers.json", bytes('[{"id": "a", "address": "a:8300"}]'));
+		const recovered = await servers.start("a", { machine: new RecoveryRecorder() });
+		if (restarts) {
+			servers.disks.set("a", disk.crash(fakeRandom(1)));
+			await recovered.close();
+			await servers.start("a");
+		}
+
+		const alone = await servers.leader();
+		await servers.start("d");
+		await servers.during(alone.changeConfiguration({ kind: "add-non-voter", id: "d", address: "d:8300" }));
+		await servers.during(alone.propose(bytes("y")));
+		await servers.clock.advanceAsync(1_000);
+		expect(servers.machines.get("d")?.applied.map(([, text]) => text)).toEqual(["x", "only a", "y"]);
+	});
+
+	it("peers.json brings a remaining server with a shorter log up to date", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(["a", "b", "c"]);
+		const [ahead = "", behind = ""] = [...servers.logs].flatMap(([id, log]) => (log === leader ? [] : [id]));
+		await servers.during(leader.propose(bytes("x")));
+		servers.down.add(behind);
+		await servers.during(leader.propose(bytes("y")));
+		for (const log of servers.logs.values()) await log.close();
+		servers.logs.clear();
+		servers.down.clear();
+
+		const peers = [ahead, behind].map((id) => ({ id, address: `${id}:8300` }));
+		for (const { id } of peers) {
+			await servers.disks.get(id)?.writeAtomic("raft/peers.json", bytes(JSON.stringify(peers)));
+			await servers.start(id);
+		}
+
+		await servers.during((await servers.leader()).propose(bytes("z")));
+		await servers.clock.advanceAsync(1_000);
+		expect(servers.machines.get(behind)?.applied.map(([, text]) => text)).toEqual(["x", "y", "z"]);
 	});
 
 	it("peers.json recovers a log that contains a rejected snapshot", async () => {

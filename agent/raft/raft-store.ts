@@ -178,11 +178,16 @@ export class RaftStore {
 	}
 
 	/**
-	 * Writes a snapshot that covers all stored entries, to recover a cluster or to start one from an existing state. No
-	 * other operation may run at the same time.
+	 * Replaces all stored entries with a snapshot, to recover a cluster or to start one from an existing state. No other
+	 * operation may run at the same time.
+	 *
+	 * The entries must not stay, because the snapshot has changes that no entry contains, such as the removal of the lost
+	 * servers. A new server that received the entries instead of the snapshot would end up with a different state.
 	 */
 	async recoverSnapshot(head: SnapshotHead, pieces: Iterable<Uint8Array>): Promise<void> {
 		await this.#writeSnapshot(head, pieces);
+		await this.#segmentWork.run(() => this.#removeSegmentsFrom(0));
+		this.#lastIndex = head.index;
 	}
 
 	/** Writes a snapshot that the leader sent, and removes all entries. */
