@@ -265,14 +265,6 @@ const complete: Readonly<Record<string, Scenario>> = {
 			world.powerOff("m1");
 		},
 	},
-	"a release that went machine by machine is rolled back": {
-		async run(world) {
-			await world.deploy(good(1));
-			await oneByOne(world, good(2));
-			await world.deploy(good(2), { isRollback: true });
-			expect(describeMachines(world)).toBe("v1 v1 v1");
-		},
-	},
 	"the first release goes to two machines in turn, and each is rolled back": {
 		nodes: ["m1", "m2"],
 		async run(world) {
@@ -281,13 +273,12 @@ const complete: Readonly<Record<string, Scenario>> = {
 			expect(describeMachines(world)).toBe("v1 v1 none");
 		},
 	},
-	"a release is rolled back after m3 has caught up": {
+	"m3 has its own settings, and gets a release before the others": {
 		async run(world) {
-			await world.deploy(good(1));
-			await missVersion2(world);
-			await world.deploy(good(2), on("m3"));
-			await world.deploy(good(2), { isRollback: true });
-			expect(describeMachines(world)).toBe("v1 v1 v1");
+			await world.composeUp(withOwnSetting, ["m3"]);
+			await world.deploy(withSetting, on("m1", "m2"));
+			await world.deploy({ ...withOwnSetting, number: 2 }, on("m3"));
+			await world.deploy({ ...withSetting, number: 2 }, on("m1", "m2"));
 		},
 	},
 	"m3 has disco 0.8.0, and is deployed last": {
@@ -373,6 +364,24 @@ describe.each([
 		await world.deploy(good(3));
 		expect([...seen]).toEqual(["status: exit 0, no problem"]);
 	});
+});
+
+// Each step is a version and the machines that get it. All machines have the same image for a version.
+test.each([
+	["a release that went machine by machine", "1:123 2:2 2:1 2:3", "v1 v1 v1"],
+	["a release with which m3 has caught up", "1:123 2:12 2:3", "v1 v1 v1"],
+	["a trial after a release on other machines", "1:123 2:12 3:3", "v2 v2 v1"],
+	["a trial after a first release that went machine by machine", "2:1 2:2 2:3 3:1", "v2 v2 v2"],
+])("a rollback on all machines undoes %s, and nothing else", async (_, steps, expected) => {
+	const world = new World({ ...plainShape, hosts: 3 });
+	await world.composeUp(good(1));
+
+	for (const [number, nodes = ""] of steps.split(" ").map((step) => step.split(":")))
+		await world.deploy(good(Number(number)), on(...[...nodes].map((digit) => `m${digit}`)));
+	await world.deploy(good(3), { isRollback: true });
+
+	lines.push(describeMachines(world), readStatus(world).text);
+	expect(describeMachines(world)).toBe(expected);
 });
 
 pinLines("golden/machines.txt", (testName) => [[testName, ...lines.splice(0)].join(" | ")]);

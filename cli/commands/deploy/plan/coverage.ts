@@ -37,7 +37,11 @@ export function updateCoverage(
 	const wasBehind = ({ node, before }: HostResult) => {
 		if (coverage === undefined || coverage.Nodes.includes(node)) return false;
 		const repeatsRollback = coverage.IsRollback && command.IsRollback;
-		return repeatsRollback || before.some((each) => isLeftBehind(coverage, node, describe(each)));
+
+		// A machine with its own settings has not missed a change of the others' settings.
+		const hasSameSettings = listHashes(before).some((hash) => coverage.Settings.includes(hash));
+		const applicable = hasSameSettings ? coverage : { ...coverage, SettingsSinceMs: 0 };
+		return repeatsRollback || before.some((each) => isLeftBehind(applicable, node, describe(each)));
 	};
 	const changed = results.filter((each) => (hasNewImage(each) || hasNewSettings(each)) && !wasBehind(each));
 
@@ -92,12 +96,10 @@ function beginVersion(
 
 /** Continues the history of settings, or begins a new one if these machines have had other settings. */
 function traceSettings(history: readonly string[], changed: readonly HostResult[]): readonly string[] {
-	const listHashes = (side: "before" | "after") =>
-		changed.flatMap((result) => result[side].map(({ Config }) => shortSettingsHash(Config.Labels ?? {})));
-
-	const replaced = listHashes("before");
+	const current = listHashes(changed.flatMap(({ after }) => after));
+	const replaced = listHashes(changed.flatMap(({ before }) => before));
 	const older = replaced.some((hash) => history.includes(hash)) ? history : [];
-	return unite([...listHashes("after"), ...replaced], older).slice(0, settingsMax);
+	return unite([...current, ...replaced], older).slice(0, settingsMax);
 }
 
 function catchUp(coverage: Coverage, results: readonly HostResult[], command: CommandLine): Coverage {
@@ -143,6 +145,10 @@ function hasNewSettings({ before, after, hasNewVariables }: HostResult): boolean
 
 function describe({ Image, Created = "" }: Container) {
 	return { Image: shortImageId(Image), CreatedMs: Date.parse(Created) || 0 };
+}
+
+function listHashes(containers: readonly Container[]): readonly string[] {
+	return containers.map(({ Config }) => shortSettingsHash(Config.Labels ?? {}));
 }
 
 function listImages(containers: readonly Container[]): readonly string[] {

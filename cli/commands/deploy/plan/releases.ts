@@ -122,22 +122,19 @@ export function addRelease(
 }
 
 /**
- * Returns whether `next` changes only services that the last release has changed, and only on other hosts. The release
- * before must have the images that `next` replaces, so that the history loses none.
+ * Returns whether `next` only gives further hosts the images that the last release has introduced. The release before
+ * must have the images that `next` replaces, so that the history loses none.
  */
 function continuesLastRelease(next: Release, [last, previous]: readonly Release[]): boolean {
 	if (last === undefined || previous === undefined) return false;
 
-	const listChangedKeys = ({ Images }: Release, before: Release) =>
-		Object.entries(Images).flatMap(([key, image]) => (differsFromRelease({ [key]: image }, before) ? key : []));
-	const lastChanges = listChangedKeys(last, previous).map((key) => key.split("@"));
+	const listChanges = ({ Images }: Release, before: Release) =>
+		Object.entries(Images).filter(([key, image]) => differsFromRelease({ [key]: image }, before));
+	const introduced = listChanges(last, previous).map(([, { Id }]) => Id);
 
-	return listChangedKeys(next, last).every((key) => {
-		const [service, node] = key.split("@");
-		const isContinued =
-			lastChanges.some(([name]) => name === service) && lastChanges.every(([, host]) => host !== node);
-		return isContinued && Object.hasOwn(previous.Images, key);
-	});
+	return listChanges(next, last).every(
+		([key, { Id }]) => introduced.includes(Id) && previous.Images[key]?.Id === last.Images[key]?.Id,
+	);
 }
 
 /**

@@ -87,7 +87,7 @@ function adviseCatchUp(services: ProjectCoverage, containers: readonly PlacedCon
 	});
 
 	if (steps.some(({ isSpecial }) => isSpecial))
-		return `this machine has its own settings, so add the options that select its files, such as -f or -env-file, to ${commands.join(" && ")}`;
+		return `this machine may have its own settings, so add the options that select its files, such as -f or -env-file, to ${commands.join(" && ")}`;
 	return `run ${commands.join(" && ")}; use the files of the version that the other machines run`;
 }
 
