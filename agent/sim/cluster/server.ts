@@ -27,6 +27,7 @@ const damageCodes: ReadonlySet<string> = new Set(["LOG_CORRUPT", "LOG_FORMAT_UNK
 const lastWriteBytes = 40;
 
 const commitPath = "raft/commit";
+const votePath = "raft/vote";
 
 type Request = Parameters<RaftLog<CommandResult>["handle"]>[0];
 type Response = Awaited<ReturnType<RaftLog<CommandResult>["handle"]>>;
@@ -133,6 +134,8 @@ export class SimulatedServer implements NetworkNode {
 		this.#wasCatchingUp = this.isCatchingUp;
 		this.#machine.stop();
 		this.#disk = this.#disk.crash(this.#world.random);
+		// With a full or slow disk, the server may have caught up only in its memory.
+		this.#wasCatchingUp ||= new TextDecoder().decode(this.#disk.peek(votePath)).includes('"isCatchingUp":true');
 		this.log = undefined;
 		this.#world.trace(`${this.id} crashes`);
 	}

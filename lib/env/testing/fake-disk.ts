@@ -102,6 +102,11 @@ export class FakeDisk implements Disk {
 		file.syncedSizeBytes = file.bytes.length;
 	}
 
+	/** Returns a file's bytes immediately, without counting as an operation. */
+	peek(path: string): Uint8Array | undefined {
+		return this.#files.get(normalizePath(path))?.bytes;
+	}
+
 	read(path: string): Promise<Uint8Array | undefined> {
 		return this.#run("read", path, () => this.#files.get(normalizePath(path))?.bytes.slice());
 	}
