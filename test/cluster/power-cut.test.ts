@@ -45,7 +45,7 @@ describe("after all three servers have lost power", () => {
 			const url = `http://${hosts.s1}:8500/v1/kv/color?raw${query}`;
 			return (await fetch(url, { headers: { "X-Consul-Token": token } })).text();
 		};
-		const colors = await Promise.all(["&stale", "&max_stale=1h", "&max_stale=1s", ""].map(readColor));
+		const colors = await Promise.all(["&stale", "&max_stale=1h", "&max_stale=100ms", ""].map(readColor));
 		expect(colors).toEqual(["blue", "blue", "No cluster leader", "No cluster leader"]);
 
 		const { stdout } = await status(`-token=${revokedSecret}`);

@@ -145,9 +145,9 @@ export class World {
 		if (process.env["SIM_TRACE"] !== undefined) process.stdout.write(line);
 	}
 
-	/** Returns the hash of all recorded events. Call it only once, at the end. */
+	/** Returns the hash of the events so far. A run that has ended at a violation may still record a few more. */
 	traceHash(): string {
-		return this.#trace.digest("hex");
+		return this.#trace.copy().digest("hex");
 	}
 }
 
