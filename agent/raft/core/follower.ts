@@ -91,6 +91,10 @@ function acceptLeader(state: RaftState, term: number, from: Peer): boolean {
 	// `peers.json` recovery. Following it would lose confirmed writes.
 	if (term < state.term || isOnlyVoter(state)) return false;
 
+	// A leader gets its own request if it has replaced a voter at the same address, and that voter is still listed.
+	const { self } = state.options;
+	if (from.id === self.id && from.address === self.address) return false;
+
 	assert(
 		!(state.role === "leader" && term === state.term),
 		() => `two leaders in term ${term} (Raft §5.2, election safety)`,

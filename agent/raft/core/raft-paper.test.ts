@@ -189,6 +189,12 @@ describe("§5.2 leader election", () => {
 		append(2, last, [], 0, "b");
 		expect(() => append(2, last, [], 0, "c")).toThrow("election safety");
 	});
+
+	it("a server's own request is no second leader", () => {
+		const { append } = server();
+		append(2, last, [], 0, "b");
+		expect(append(2, last, [], 0, "a").success).toBe(false);
+	});
 });
 
 describe("§5.3 log replication", () => {
