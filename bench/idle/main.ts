@@ -6,7 +6,7 @@
  *
  * BENCH_SECONDS sets the duration.
  */
-import { writeFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { groupBy } from "../../lib/collections/group-by.ts";
@@ -79,7 +79,11 @@ async function stopEngine({ inside: [program, ...args], stop }: DockerEngine): P
 
 async function startTraefik(): Promise<readonly Setup[]> {
 	const machine = await startMachine(baseImage);
-	const options = ["--name=traefik", "--network=host", "-u0", `-v${programPath("traefik")}:/traefik:ro`];
+	// Each Traefik gets its own copy, because PSS would divide the pages of one file among them.
+	const program = join(engineDirectory(machine), "traefik");
+	copyFileSync(programPath("traefik"), program);
+
+	const options = ["--name=traefik", "--network=host", "-u0", `-v${program}:/traefik:ro`];
 	const flags = [
 		"--global.checkNewVersion=false",
 		"--global.sendAnonymousUsage=false",
