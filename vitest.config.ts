@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { defineConfig } from "vitest/config";
+import { defaultExclude, defineConfig } from "vitest/config";
 import ResultsReporter from "./scripts/test/reporter.ts";
 import { ListedOrder } from "./scripts/test/sequencer.ts";
 import { toolsPath } from "./test/support/tools.ts";
@@ -7,7 +7,11 @@ import { toolsPath } from "./test/support/tools.ts";
 // A project defines how its files are loaded. test/suites.json defines which command runs them.
 
 /** Directories with unit tests. `test/` holds the tests that span directories and start real programs. */
-const sources = "{agent,cli,client,lib,registrator,template,envconsul,images,examples,bench,scripts,site}";
+const sources =
+	"{agent,cli,client,lib,registrator,template,balancer,deploy,ui,envconsul,images,examples,bench,scripts,site}";
+
+/** These simulations span directories, so they are loaded like the files in `test/`. */
+const simulations = "{balancer,deploy}/sim/**/*.test.ts";
 
 /** Same random cases in every run. */
 const propertySeed = "test/support/property-seed.ts";
@@ -46,6 +50,7 @@ export default defineConfig({
 					// tests.
 					isolate: false,
 					include: [`${sources}/**/*.{test,sim}.ts`, "test/fuzz/**/*.test.ts"],
+					exclude: [...defaultExclude, simulations],
 					setupFiles: [propertySeed],
 					testTimeout: unitTimeoutMs,
 					hookTimeout: unitTimeoutMs,
@@ -57,7 +62,7 @@ export default defineConfig({
 					name: "e2e",
 					// Files share the modules of their process, and with them the counter of test/support/addresses.ts.
 					isolate: false,
-					include: ["test/**/*.test.ts"],
+					include: ["test/**/*.test.ts", simulations],
 					exclude: ["test/docker/**", "test/conformance/**", "test/fuzz/**"],
 				},
 			},

@@ -25,7 +25,7 @@ export interface AgentQueries {
 	readonly probe: Probe;
 }
 
-/** Everything that `EdgeContainer` needs from outside, so that test/proxy-simulation/ can replace it. */
+/** Everything that `EdgeContainer` needs from outside, so that balancer/sim/ can replace it. */
 export interface EdgeSystem {
 	readonly containerId: string;
 	/** Identifies the container's network namespace. */

@@ -1,4 +1,4 @@
-// Builds the web UI from agent/ui into dist/ui/. Asset names contain a content hash, and each asset gets a gzip and a
+// Builds the web UI from ui into dist/ui/. Asset names contain a content hash, and each asset gets a gzip and a
 // Brotli copy.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
@@ -43,7 +43,7 @@ export async function buildUi() {
 	}
 
 	const { outputFiles } = await build({
-		entryPoints: ["agent/ui/main.tsx", "agent/ui/style/index.css"],
+		entryPoints: ["ui/main.tsx", "ui/style/index.css"],
 		outdir: `${outputDir}/assets`,
 		entryNames: "[name]-[hash]",
 		chunkNames: "[name]-[hash]",
@@ -55,7 +55,7 @@ export async function buildUi() {
 		platform: "browser",
 		format: "esm",
 		target: ["chrome123", "firefox125", "safari17.5"],
-		tsconfig: "agent/ui/tsconfig.json",
+		tsconfig: "ui/tsconfig.json",
 		logLevel: "warning",
 	});
 
@@ -73,7 +73,7 @@ export async function buildUi() {
 	}
 
 	const find = (pattern) => `{{assets}}${[...written].find((name) => pattern.test(name))}`;
-	const page = readFileSync("agent/ui/index.html", "utf8")
+	const page = readFileSync("ui/index.html", "utf8")
 		.replace("{{style}}", find(/^index-.*\.css$/))
 		.replace("{{script}}", find(/^main-.*\.js$/));
 	writeFileSync(`${outputDir}/index.html`, page);

@@ -23,7 +23,7 @@ const threads = {
 	disco: {
 		"disco.config-thread": "agent/config/thread.ts",
 	},
-	"disco-template": { "disco-template.password-thread": "template/balancer/passwords/thread.ts" },
+	"disco-template": { "disco-template.password-thread": "balancer/passwords/thread.ts" },
 	"disco-registrator": { "disco-registrator.compose-thread": "registrator/sources/compose-thread.ts" },
 };
 const banner = [

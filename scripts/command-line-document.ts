@@ -6,6 +6,7 @@
  * With --check, it only fails if the document is not up to date (npm run lint).
  */
 import { readFileSync, writeFileSync } from "node:fs";
+import { balancerCommand } from "../balancer/command.ts";
 import { runCommandLine } from "../cli/command-line.ts";
 import { routes } from "../cli/commands/routes.ts";
 import { clientFlags } from "../cli/input/connection-flags.ts";
@@ -13,7 +14,6 @@ import { usage as envHelp } from "../envconsul/command-line.ts";
 import { flagsHelp } from "../lib/options/flags.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";
 import { slugify } from "../site/markdown.ts";
-import { balancerCommand } from "../template/balancer/command.ts";
 import { helpText as templateHelp } from "../template/config/flags.ts";
 import { statusCommand } from "../template/report/status-command.ts";
 import { testCommand } from "../template/spec/index.ts";

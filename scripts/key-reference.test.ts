@@ -161,7 +161,7 @@ it("the variables of disco-edge each have an entry, and there are no others", ()
 	const sources = readdirSync("images")
 		.filter((name) => /^edge.*(?<!\.test)\.ts$/.test(name))
 		.map((name) => `images/${name}`)
-		.concat("lib/telemetry/destinations.ts", "template/balancer/command.ts");
+		.concat("lib/telemetry/destinations.ts", "balancer/command.ts");
 
 	const variablesIn = (text: string) => text.match(/\bDISCO_\w*[A-Z\d]\b/g) ?? [];
 	/** The programs of the image set these for each other. */

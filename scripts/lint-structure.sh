@@ -8,8 +8,8 @@ bin=node_modules/.bin
 source scripts/check.sh
 
 # Leave out tests, which may import any directory. dependency-cruiser still notices if other code imports a test.
-mapfile -t sources < <(find agent cli client lib registrator template envconsul images -name '*.ts' -o -name '*.tsx' |
-	grep -vE '\.(test|sim|bench)\.ts$|/testing/|^agent/sim/')
+mapfile -t sources < <(find agent cli client lib registrator template balancer deploy ui envconsul images -name '*.ts' -o -name '*.tsx' |
+	grep -vE '\.(test|sim|bench)\.ts$|/testing/|^(agent|balancer|deploy)/sim/')
 
 check "dead code and dependencies (knip)" "$bin/knip" --no-progress
 check "imports between directories (dependency-cruiser)" "$bin/depcruise" --config .dependency-cruiser.cjs "${sources[@]}"

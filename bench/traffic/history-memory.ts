@@ -3,8 +3,9 @@
  *
  *   node --expose-gc --import tsx bench/traffic/history-memory.ts
  */
+
+import { History } from "../../balancer/traffic/history.ts";
 import { noCounts } from "../../lib/traffic/index.ts";
-import { History } from "../../template/balancer/traffic/history.ts";
 
 const routes = Array.from({ length: 5_000 }, (_, at) => `https://site${at}.example.com/`);
 const counts = { ...noCounts, Requests: 100, Responses: 100, ResponseMs: 2_000 };

@@ -1,6 +1,6 @@
+import { serveTunnel } from "../../deploy/adapters/tunnel.ts";
 import { simpleCommand } from "../command.ts";
-import { serveTunnel } from "./deploy/adapters/tunnel.ts";
-import { projectFlags, runFlags, runTask } from "./deploy/command.ts";
+import { projectFlags, runFlags, runTask } from "./deploy-options.ts";
 
 export const deploy = simpleCommand({
 	usage: "[options] [SERVICE...]",

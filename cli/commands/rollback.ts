@@ -1,5 +1,5 @@
 import { simpleCommand } from "../command.ts";
-import { projectFlags, runFlags, runTask } from "./deploy/command.ts";
+import { projectFlags, runFlags, runTask } from "./deploy-options.ts";
 
 export const rollback = simpleCommand({
 	usage: "[options] [SERVICE...]",

@@ -19,7 +19,7 @@ const failuresToLog = 3;
 /** The bit of `srv_admin_state` that the command `set server ... state maint` sets. */
 const maintenanceBit = 1;
 /**
- * Matches the suffix that follows the service ID in the name of a route's server (template/balancer/proxy/backends.ts).
+ * Matches the suffix that follows the service ID in the name of a route's server (balancer/proxy/backends.ts).
  */
 const serverNameSuffix = /^(?:\.checked\d*)?\.[0-9a-f]{8}$/;
 

@@ -40,7 +40,7 @@ export interface DeploymentProgress {
 
 /**
  * Controls which of a project's containers may receive requests from the balancers.
- * template/balancer/routes/deployment-gates.ts applies it.
+ * balancer/routes/deployment-gates.ts applies it.
  */
 export interface Gates {
 	/** The version switches in progress, keyed by `SERVICE@NODE`. */

@@ -21,8 +21,8 @@ export async function findBlockedPort({
 	const knowsOwnPorts = loadedBinds.length > 0 && loadedBinds.every((bind) => plainBindPattern.test(bind));
 	if (!hasFailed && !(knowsOwnPorts && isLocalWithOneFile(pid))) return undefined;
 
-	const { parseBoundPorts } = await import("../balancer/proxy/new-ports.ts");
-	const { listeningFailure } = await import("../balancer/sources/listeners.ts");
+	const { parseBoundPorts } = await import("../../balancer/proxy/new-ports.ts");
+	const { listeningFailure } = await import("../../balancer/sources/listeners.ts");
 	const loaded = parseBoundPorts(loadedText);
 
 	for (const [port, { host }] of parseBoundPorts(text)) {

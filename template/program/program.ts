@@ -32,7 +32,7 @@ async function versionLine(): Promise<string> {
 /** The subcommands of disco-template. Most import their code lazily, so that a normal run starts faster. */
 const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly string[]) => Promise<number>>> = {
 	async balancer(args) {
-		const { balancerCommand } = await import("../balancer/command.ts");
+		const { balancerCommand } = await import("../../balancer/command.ts");
 		return balancerCommand(args, { variables: process.env, print, render });
 	},
 	plan: (args) => render(["-dry", "-diff", ...args]),

@@ -1,7 +1,7 @@
+import type { BalancerDependencies } from "../../balancer/dependencies.ts";
+import type { Balancer } from "../../balancer/main.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { passAllVariables } from "../../lib/process/environment.ts";
-import type { BalancerDependencies } from "../balancer/dependencies.ts";
-import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { type AppliedChange, Haproxy } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
@@ -46,7 +46,7 @@ export async function createBalancer(
 ): Promise<Balancer | undefined> {
 	if (config.routes === undefined) return undefined;
 
-	const { Balancer } = await import("../balancer/main.ts");
+	const { Balancer } = await import("../../balancer/main.ts");
 	return new Balancer(config.routes, {
 		...deps,
 		clock: nodeClock,

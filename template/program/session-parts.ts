@@ -1,7 +1,7 @@
+import type { Balancer } from "../../balancer/main.ts";
 import type { Client } from "../../client/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
-import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import type { Haproxy } from "../haproxy/index.ts";

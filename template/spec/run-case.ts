@@ -1,10 +1,10 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { templateFunctions } from "../../balancer/proxy/template-functions.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { templateFunctions } from "../balancer/proxy/template-functions.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
 import { serversId } from "../haproxy/index.ts";
 import { unifiedDiff } from "../publish/diff.ts";

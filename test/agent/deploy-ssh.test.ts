@@ -76,7 +76,7 @@ const logins = () => count(/Accepted publickey/g);
 
 /** Runs statements in a separate process that has connected the way `disco deploy` does. */
 function connectAndRun(statements: string, variables: Record<string, string>): Background {
-	const adapters = join(process.cwd(), "cli/commands/deploy/adapters");
+	const adapters = join(process.cwd(), "deploy/adapters");
 	const script = `
 		import { Compose } from "${adapters}/compose.ts";
 		import { DockerCli } from "${adapters}/docker-cli.ts";

@@ -1,10 +1,10 @@
 import { deepStrictEqual, ok, rejects } from "node:assert/strict";
 import { Resolver } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
+import { openProvider } from "../../balancer/dns/providers.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { openProvider } from "../../template/balancer/dns/providers.ts";
 import { problemOf, startDnsSite } from "../routes/dns-site.ts";
 import { checkHosts, checkProvider, setHosts, threeMachines } from "../support/dns-contract.ts";
 import { providerDependencies } from "../support/name-servers.ts";

@@ -1,10 +1,10 @@
 import { Agent } from "node:http";
 import { connect } from "node:net";
 import { expect, onTestFinished } from "vitest";
-import { Engine } from "../../cli/commands/deploy/adapters/engine.ts";
-import type { Container, ExitEvent, LogLine } from "../../cli/commands/deploy/plan/container.ts";
+import { Engine } from "../../deploy/adapters/engine.ts";
+import type { Container, ExitEvent, LogLine } from "../../deploy/plan/container.ts";
+import { type Behaviour, DockerModel } from "../../deploy/sim/docker.ts";
 import { FakeClock, settle } from "../../lib/env/testing/fake-clock.ts";
-import { type Behaviour, DockerModel } from "../deploy-simulation/docker.ts";
 import { eventually, succeed } from "../support/programs.ts";
 
 // The behaviour that the simulated Docker must share with the real engine.

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
 import { createClient } from "../../client/index.ts";
+import { recentCounts } from "../../deploy/plan/readings.ts";
 import { applicationMount } from "../support/application.mjs";
 import { printExcused } from "../support/excuses.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";

@@ -1,9 +1,9 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { storeKeys } from "../../balancer/certificates/store-keys.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
-import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { eventually, whileRunning } from "../support/programs.ts";

@@ -15,6 +15,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { type CertificateSettings, type Certificates, createCertificates } from "../../balancer/certificates/index.ts";
 import { createClient, kvText } from "../../client/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { Activity } from "../../lib/env/index.ts";
@@ -22,11 +23,6 @@ import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import { createKeyPair, signCertificate } from "../../lib/x509/index.ts";
-import {
-	type CertificateSettings,
-	type Certificates,
-	createCertificates,
-} from "../../template/balancer/certificates/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Pebble, startPebble } from "../support/pebble.ts";

@@ -3,12 +3,12 @@ import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { findChallengeTarget } from "../../balancer/certificates/acme/zone-target.ts";
+import { openProvider } from "../../balancer/dns/providers.ts";
+import { sendOverTcp } from "../../balancer/dns/transport.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { findChallengeTarget } from "../../template/balancer/certificates/acme/zone-target.ts";
-import { openProvider } from "../../template/balancer/dns/providers.ts";
-import { sendOverTcp } from "../../template/balancer/dns/transport.ts";
 import { freePort } from "../agent/support.ts";
 import { checkHosts, checkProvider } from "../support/dns-contract.ts";
 import {

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { DnsChallenges } from "../../balancer/certificates/acme/dns-challenges.ts";
+import { Secret } from "../../balancer/certificates/secret.ts";
+import type { SharedRecords } from "../../balancer/certificates/store.ts";
+import { openProvider } from "../../balancer/dns/providers.ts";
 import { type JsonObject, parseObject } from "../../lib/json/json-object.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { DnsChallenges } from "../../template/balancer/certificates/acme/dns-challenges.ts";
-import { Secret } from "../../template/balancer/certificates/secret.ts";
-import type { SharedRecords } from "../../template/balancer/certificates/store.ts";
-import { openProvider } from "../../template/balancer/dns/providers.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { providerDependencies, startKnot, type TestNameServer } from "../support/name-servers.ts";

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { worksWithNginx } from "../../template/balancer/options/list.ts";
-import { builtIns } from "../../template/balancer/proxy/built-in.ts";
+import { worksWithNginx } from "../../balancer/options/list.ts";
+import { builtIns } from "../../balancer/proxy/built-in.ts";
 import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
 import { outcome } from "../support/programs.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { allOptions } from "../../template/balancer/options/list.ts";
-import type { builtIns } from "../../template/balancer/proxy/built-in.ts";
+import { allOptions } from "../../balancer/options/list.ts";
+import type { builtIns } from "../../balancer/proxy/built-in.ts";
 import { scratchDir } from "../support/scratch.ts";
 import { renderGolden } from "./golden-render.ts";
 

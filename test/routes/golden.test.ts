@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { structuredPatch } from "diff";
 import { expect, test } from "vitest";
-import { builtIns } from "../../template/balancer/proxy/built-in.ts";
+import { builtIns } from "../../balancer/proxy/built-in.ts";
 import { dir, fileOf, inputOf, type Kind, kindsFor, labelled, rendered } from "./golden-files.ts";
 
 // A file in golden/ begins with labels and flags. `npm run golden` writes the rest: how the balancer's files differ

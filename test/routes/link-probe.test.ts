@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { createIdentity } from "../../template/balancer/link/identity.ts";
-import { LinkProbe } from "../../template/balancer/link/probe.ts";
+import { createIdentity } from "../../balancer/link/identity.ts";
+import { LinkProbe } from "../../balancer/link/probe.ts";
 
 test("a peer that accepts connections without a response is busy, and not lost", async () => {
 	const server = createServer((socket) => socket.resume().on("error", () => socket.destroy()));

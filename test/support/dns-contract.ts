@@ -1,8 +1,8 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { type HostProvider, splitIntoBatches } from "../../template/balancer/dns/host-records.ts";
-import type { DnsProvider } from "../../template/balancer/dns/provider.ts";
-import type { RecordNeed } from "../../template/balancer/records/names.ts";
-import { planHost } from "../../template/balancer/records/plan.ts";
+import { type HostProvider, splitIntoBatches } from "../../balancer/dns/host-records.ts";
+import type { DnsProvider } from "../../balancer/dns/provider.ts";
+import type { RecordNeed } from "../../balancer/records/names.ts";
+import { planHost } from "../../balancer/records/plan.ts";
 
 const samples = [
 	["_acme-challenge.a.example.org", "TXT", "-first_Value", 'with "quotes" & <more>'],

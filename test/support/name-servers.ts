@@ -1,8 +1,8 @@
 import { Resolver } from "node:dns/promises";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ProviderVariables } from "../../balancer/dns/variables.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { ProviderVariables } from "../../template/balancer/dns/variables.ts";
 import { type Background, background, whileRunning } from "./programs.ts";
 import { programPath } from "./tools.ts";
 

@@ -1,6 +1,6 @@
-import { listReadings, recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
-import { type Baseline, usualTraffic } from "../../cli/commands/deploy/steps/baseline.ts";
-import { RouteTraffic } from "../../cli/commands/deploy/steps/route-traffic.ts";
+import { listReadings, recentCounts } from "../../deploy/plan/readings.ts";
+import { type Baseline, usualTraffic } from "../../deploy/steps/baseline.ts";
+import { RouteTraffic } from "../../deploy/steps/route-traffic.ts";
 import type { RecordedSite } from "./outcomes.ts";
 
 const monitorMs = 10_000;

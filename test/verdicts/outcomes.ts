@@ -1,5 +1,5 @@
 /** Writes one line for each site of a test file. docs/internals/deploy.md explains the columns. */
-import { SimulatedSite } from "../../template/balancer/traffic/testing/simulated-site.ts";
+import { SimulatedSite } from "../../balancer/traffic/testing/simulated-site.ts";
 import { pinLines, seconds } from "../support/golden-lines.ts";
 
 const sites: RecordedSite[] = [];

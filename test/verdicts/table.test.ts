@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import type { Application, Reply, SimulatedSite } from "../../balancer/traffic/testing/simulated-site.ts";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import type { Application, Reply, SimulatedSite } from "../../template/balancer/traffic/testing/simulated-site.ts";
 import { deploy } from "./deployment.ts";
 import { pinOutcomes, RecordedSite } from "./outcomes.ts";
 

@@ -2,12 +2,12 @@ import { existsSync } from "node:fs";
 import { type Client, cleanKey, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { exportBytesMax, type KvEntry, parseExport } from "../../../lib/formats/kv-export.ts";
+import { createProgress } from "../../../lib/terminal/progress.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 import { messageWithAdvice } from "../../output/error-advice.ts";
-import { createProgress } from "../../output/progress.ts";
 
 export const kvImport = simpleCommand({
 	usage: "[options] DATA",

@@ -1,3 +1,4 @@
+import { lookupPath, matchRoute, routeKey } from "../../../balancer/index.ts";
 import type { RouteInstanceReport, RouteTraffic } from "../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { DiscoError } from "../../../lib/errors.ts";
@@ -10,7 +11,6 @@ import {
 	wildcardForHost,
 } from "../../../lib/routes/index.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
-import { lookupPath, matchRoute, routeKey } from "../../../template/balancer/index.ts";
 import { formatColumns } from "../../output/columns.ts";
 
 /** The route that serves a URL, and why the host's other routes do not. */

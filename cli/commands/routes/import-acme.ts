@@ -1,6 +1,6 @@
+import { formatUtcTime, readTraefikStore, storeImport } from "../../../balancer/index.ts";
 import type { Client } from "../../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { formatUtcTime, readTraefikStore, storeImport } from "../../../template/balancer/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { defaultKeyFiles } from "./key-files.ts";
 

@@ -1,8 +1,8 @@
+import { ownerKey, placeName, readOwners } from "../../../balancer/index.ts";
 import type { Client } from "../../../client/index.ts";
 import type { RouteReport } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { ownerKey, placeName, readOwners } from "../../../template/balancer/index.ts";
 import { readVerdict } from "../status/read-verdict.ts";
 
 export const projectFlag = {

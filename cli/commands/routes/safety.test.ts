@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { ownedAddress, placeName } from "../../../template/balancer/routes/ownership.ts";
-import { ownerKey, readOwners } from "../../../template/balancer/sources/owner-records.ts";
+import { ownedAddress, placeName } from "../../../balancer/routes/ownership.ts";
+import { ownerKey, readOwners } from "../../../balancer/sources/owner-records.ts";
 import { openTerminal, success } from "../../testing/terminal.ts";
 import { releasePrimaries, removeVacantRoute } from "./owners.ts";
 

@@ -115,7 +115,7 @@ export function devRoutes(devStatus: () => unknown): readonly Route[] {
 }
 
 /**
- * Returns the settings that agent/ui/settings.ts reads. The page is served without a token, so if ACLs are enabled, it
+ * Returns the settings that ui/settings.ts reads. The page is served without a token, so if ACLs are enabled, it
  * reveals neither the node name nor the version.
  */
 function pageSettings(contentPath: string, { config, permissions, devStatus }: HttpServerOptions): object {

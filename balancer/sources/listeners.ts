@@ -1,0 +1,60 @@
+import { execFile } from "node:child_process";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import type { ToolProblem } from "../../lib/api/index.ts";
+import { errorCode } from "../../lib/errors.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
+import type { RoutesConfig } from "../../template/config/index.ts";
+
+/**
+ * Returns a problem if another program is using one of the balancer's ports. Other reasons why a port cannot be opened
+ * are ignored here, because HAProxy or nginx reports them.
+ */
+export async function findPortConflict(config: RoutesConfig): Promise<ToolProblem | undefined> {
+	const { bind, httpPort, httpsPort, tcpPorts, namesOnly, http3 } = config;
+	const tcpListeners = (namesOnly ? [httpPort] : [httpPort, httpsPort, ...tcpPorts]).map((port) => ({
+		port,
+		isUdp: false,
+	}));
+	const udpListeners = http3 ? [{ port: httpsPort, isUdp: true }] : [];
+
+	for (const { port, isUdp } of [...tcpListeners, ...udpListeners]) {
+		for (const host of bind) {
+			if ((await listeningFailure(host, port, isUdp)) !== "EADDRINUSE") continue;
+			return {
+				Code: "port-in-use",
+				Text: `${isUdp ? "UDP " : ""}port ${port} is in use by another program (${hostPort(host, port)}), so no route is served`,
+				Advice: `find that program with "ss -l${isUdp ? "u" : "t"}np sport = :${port}" and stop it; the balancer then starts automatically`,
+			};
+		}
+	}
+	return undefined;
+}
+
+/** Opens a port briefly. Returns the error code if that fails. */
+export async function listeningFailure(host: string, port: number, isUdp = false): Promise<string | undefined> {
+	const server = isUdp
+		? createSocket(host.includes(":") ? { type: "udp6", ipv6Only: true } : { type: "udp4" }).bind(port, host)
+		: createServer((socket) => socket.destroy()).listen({ host, port, ipv6Only: true });
+	const failure = await once(server, "listening").then(() => undefined, errorCode);
+	server.close();
+	return failure;
+}
+
+/**
+ * Returns a problem if HTTP/3 is enabled, but HAProxy does not report QUIC support. The template then leaves HTTP/3
+ * out.
+ */
+export async function quicProblem({ http3, program }: RoutesConfig): Promise<ToolProblem | undefined> {
+	if (!http3) return undefined;
+	const options = { env: { PATH: process.env["PATH"] }, timeout: 30_000 };
+
+	const error = await new Promise((resolve) => execFile(program, ["-cc", "feature(QUIC)"], options, resolve));
+	if (error === null) return undefined;
+	return {
+		Code: "http3-unavailable",
+		Text: `HTTP/3 is not served, because ${program} does not support QUIC`,
+		Advice: 'use an HAProxy whose "haproxy -vv" shows +QUIC, as in disco-edge, or remove -http3 (DISCO_HTTP3)',
+	};
+}

@@ -1,0 +1,177 @@
+import { expect, it, onTestFinished } from "vitest";
+import { Activity } from "../../lib/env/index.ts";
+import { FakeClock } from "../../lib/env/testing/index.ts";
+import { silentLogger } from "../../lib/log/index.ts";
+import { countersCommand, frontendCountersCommand } from "../../template/haproxy/index.ts";
+import type { RouteDriver } from "../proxy/driver.ts";
+import type { Snapshot } from "../proxy/snapshot.ts";
+import { routeWith } from "./testing/simulated-site.ts";
+import { TrafficWatch } from "./watch.ts";
+
+/**
+ * Watches routes of two instances for ten seconds, during which each logs a line every 50 ms. Returns the commands
+ * sent.
+ */
+async function commandsFor(routeCount: number, hasFailed: boolean): Promise<readonly string[]> {
+	const claims = ["a", "b"].map((ID) => ({ instance: { ID, Node: "m1" } }));
+	const routes = Array.from({ length: routeCount }, (_, at) => ({
+		key: String(at),
+		number: at + 1,
+		claims,
+		options: {},
+		address: { scheme: "http", path: "" },
+	}));
+	const snapshot = {
+		backends: new Map(routes.map((route) => [route.number, { route, backend: { servers: [] } }])),
+		table: { routes: new Map(routes.map((route) => [route.key, route])) },
+	} as unknown as Snapshot;
+
+	const commands: string[] = [];
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		loadedBackend: (number: number) => `route_${number}`,
+		async ask(command: string) {
+			commands.push(command);
+			return "# pxname,svname,scur,stot\nroute_1,BACKEND,1000,1000\n";
+		},
+	} as unknown as RouteDriver;
+
+	const [clock, ended] = [new FakeClock(), new AbortController()];
+	const activity = new Activity(clock);
+	const watch = new TrafficWatch({
+		snapshot: () => snapshot,
+		driver,
+		sendProbe: async () => ({ status: 200, isGrpc: false }),
+		clock,
+		activity,
+		log: silentLogger,
+		onEjections() {},
+	});
+	const running = watch.run(ended.signal);
+	onTestFinished(() => {
+		ended.abort();
+		return running;
+	});
+
+	await clock.advanceAsync(3_500);
+	commands.length = 0;
+	activity.notify();
+	for (let tick = 0; tick < 200; tick++) {
+		const line = { client: "", server: "a", path: "/", durationMs: 0, backendOpen: 1_000 + (tick % 3) };
+		for (const { number } of routes)
+			watch.requestLogged({ ...line, backend: `route_${number}` }, hasFailed ? "failed" : undefined);
+		await clock.advanceAsync(50);
+	}
+	return commands;
+}
+
+it("a healthy route with many open requests gets only the regular readings", async () => {
+	expect(await commandsFor(1, false)).toEqual([countersCommand, countersCommand, countersCommand]);
+});
+
+it("a flood of failures leads to at most 50 readings a second, in which all routes take turns", async () => {
+	const commands = await commandsFor(100, true);
+
+	expect(commands.length).toBeLessThanOrEqual(504);
+	expect(new Set(commands).size).toBe(101);
+});
+
+it("an idle balancer reads the backends only while clients connect or stay connected", async () => {
+	const [clock, ended] = [new FakeClock(), new AbortController()];
+	const http = { open: 0, total: 7 };
+	let readings = 0;
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		async ask(command: string) {
+			const header = "# pxname,svname,scur,stot\n";
+			if (command === frontendCountersCommand)
+				return `${header}http,FRONTEND,${http.open},${http.total}\nlink,FRONTEND,2,${clock.monotonicMs()}\n`;
+			readings++;
+			return header;
+		},
+	} as unknown as RouteDriver;
+	const activity = new Activity(clock);
+	const watch = new TrafficWatch({
+		snapshot: () => undefined,
+		driver,
+		sendProbe: async () => ({ status: 200, isGrpc: false }),
+		clock,
+		activity,
+		log: silentLogger,
+		onEjections() {},
+	});
+	const running = watch.run(ended.signal);
+	const readingsIn = async (ms: number) => {
+		readings = 0;
+		await clock.advanceAsync(ms);
+		return readings;
+	};
+
+	await clock.advanceAsync(15_000);
+	expect(await readingsIn(60_000)).toBe(0);
+
+	http.total++;
+	expect([await readingsIn(3_000), await readingsIn(30_000)]).toEqual([1, 0]);
+
+	http.open = 1;
+	expect(await readingsIn(30_000)).toBe(10);
+	ended.abort();
+	await running;
+});
+
+/** Watches one route without probes, whose backend gets a request before each reading. */
+function watchRoute(held: readonly number[], vacantSinceMs?: number) {
+	const [clock, ended] = [new FakeClock(), new AbortController()];
+	const route = { ...routeWith(1, { probe: false }), vacantSinceMs };
+	const routes = new Map([[route.key, route]]);
+	const backends = new Map([[1, { route, backend: { servers: [] } }]]);
+
+	let requests = 0;
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		loadedBackend: () => "route_1",
+		ask: async () => `# pxname,svname,scur,stot\nroute_1,BACKEND,1,${++requests}\n`,
+	} as unknown as RouteDriver;
+	const watch = new TrafficWatch({
+		snapshot: () => ({ backends, table: { routes }, held: new Set(held) }) as unknown as Snapshot,
+		driver,
+		sendProbe: async () => ({ status: 200, isGrpc: false }),
+		clock,
+		activity: new Activity(clock),
+		log: silentLogger,
+		onEjections() {},
+	});
+
+	const running = watch.run(ended.signal);
+	onTestFinished(() => {
+		ended.abort();
+		return running;
+	});
+	return { watch, clock, routes, backends, key: route.key };
+}
+
+it.each([
+	{ held: [], isReported: true },
+	{ held: [1], isReported: false },
+])("clients that leave a hold are failures, unless a deployment holds them: %j", async ({ held, isReported }) => {
+	const { watch, clock, key } = watchRoute(held);
+
+	for (let second = 0; second < 30; second++) {
+		const line = { backend: "route_1", server: "hold", path: "/", durationMs: 5_000, backendOpen: 1 };
+		watch.requestLogged({ ...line, client: `client ${second % 3}` }, "hold-expired");
+		await clock.advanceAsync(1_000);
+	}
+	expect([watch.failure(key), watch.failingClients(key)].map(Boolean)).toEqual([isReported, isReported]);
+});
+
+it.each([
+	{ vacantMs: 30_000, hasHistory: false },
+	{ vacantMs: 600_000, hasHistory: true },
+])("a route loses its history if the user removes it, but not if it expires: %j", async ({ vacantMs, hasHistory }) => {
+	const { watch, clock, routes, backends, key } = watchRoute([], 0);
+	await clock.advanceAsync(vacantMs);
+
+	for (const each of [routes, backends]) each.clear();
+	await clock.advanceAsync(10_000);
+	expect(watch.history.read(key, "history") !== undefined).toBe(hasHistory);
+});

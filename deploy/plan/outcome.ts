@@ -1,0 +1,190 @@
+/** Decides how a deployment has ended, and writes the last line of its output. Does no I/O. */
+import type { DeploymentResult } from "../../lib/catalog/deployments.ts";
+import { groupBy } from "../../lib/collections/group-by.ts";
+
+const outagesMax = 3;
+
+/** A route that is failing for its visitors. */
+export interface Outage {
+	readonly route: string;
+	readonly reason: string;
+	readonly lacksCertificate?: boolean;
+	/** Set if `disco status` does not count the route as down. */
+	readonly isUnconfirmed?: boolean;
+}
+
+/** The state of the routes at the end of a deployment. */
+export interface Judgement {
+	/** The outages that fail the command. Undefined if the state of the routes is unknown. */
+	readonly outages: readonly Outage[] | undefined;
+	/** The other routes, of any project, that `disco status` counts as down. Undefined if the status is unknown. */
+	readonly alsoDown: readonly Outage[] | undefined;
+}
+
+/** A service that a failed deployment has not returned to its previous version. */
+export interface UnfinishedService {
+	readonly name: string;
+	/** The part that must be restored. It is `none` if no previous version was running. */
+	readonly wayBack: "image" | "settings" | "none";
+	/** The images of its containers. The list is empty if it has none, or if its host does not respond. */
+	readonly images: readonly string[];
+	/** Whether it has data, and was left running before it became ready. */
+	readonly mayBeConverting: boolean;
+}
+
+/** The facts at the end of a deployment. */
+export interface Ending extends Judgement {
+	readonly command: "deploy" | "rollback";
+	/**
+	 * - `completed`: all steps have run.
+	 * - `reverted`: a step has failed, and the deployment was rolled back as far as that is safe.
+	 * - `paused`: a step has failed, and `failure_action` forbids a rollback.
+	 * - `halted`: a step has failed, and any more changes would be unsafe.
+	 */
+	readonly course: "completed" | "reverted" | "paused" | "halted";
+	readonly duration: string;
+	/** The failure that `failure_action: continue` has tolerated. */
+	readonly toleratedFailure: string | undefined;
+	/** Whether all these outages began before the deployment. */
+	readonly wasDownBefore: boolean;
+	/** The services that the deployment has begun to change. */
+	readonly touched: readonly string[];
+	/** Says what is serving if all of them are rolled back. */
+	readonly restored: string;
+	readonly unfinished: readonly UnfinishedService[];
+	/** The databases whose image was changed. No advice may lead them to an older image. */
+	readonly databases: readonly string[];
+	/** The options that select the same project and hosts, for use in suggested commands. */
+	readonly selectionFlags: string;
+	/** The services that the command line names. */
+	readonly namedServices: readonly string[];
+	/** Set if the next rollback will skip the release that has just failed: the time of the one that it will use. */
+	readonly nextRelease: string | undefined;
+}
+
+/** Returns the outcome, and a text that says what is running, whether it works, and what to do. */
+export function decideOutcome(ending: Ending): { outcome: DeploymentResult["Outcome"]; text: string } {
+	const { course, outages, toleratedFailure, touched, unfinished } = ending;
+	const works = outages?.length === 0;
+
+	const isDeployed = works && course === "completed" && toleratedFailure === undefined;
+	const isRolledBack = works && course === "reverted" && touched.length > 0 && unfinished.length === 0;
+	const isSettled = isDeployed || isRolledBack;
+
+	const nextSteps = isSettled ? [remind(ending)] : [warnOfConversion(ending), advise(ending)];
+	const sentences = [describeState(ending), describeHealth(ending), ...nextSteps];
+	const text = sentences.filter(Boolean).join(" ");
+	if (isDeployed) return { outcome: "deployed", text };
+	return { outcome: isRolledBack ? "rolled-back" : "failed", text };
+}
+
+function describeState(ending: Ending): string {
+	const { command, course, duration, toleratedFailure, touched, unfinished, restored, outages } = ending;
+	const names = [...new Set(unfinished.map(({ name }) => name))].join(", ");
+
+	if (course === "halted") return "The deployment is unfinished.";
+	if (course === "paused") return `Paused because failure_action is set to pause, so ${names} is not rolled back.`;
+	if (course === "completed") {
+		const done = command === "deploy" ? "Deployed" : `Rolled back ${touched.join(", ")}`;
+		if (toleratedFailure !== undefined) return `${done}, although ${toleratedFailure}.`;
+
+		// A rollback may have skipped the service that visitors see, so it does not say which version is serving.
+		if (command === "rollback") return `${done} in ${duration}.`;
+		return `${done} in ${duration}: the new version ${outages?.length === 0 ? "is serving" : "stays in place"}.`;
+	}
+
+	if (unfinished.length > 0) return `Failed, and ${describeUnfinished(unfinished)}.`;
+	if (touched.length === 0) return "Failed before any service was replaced.";
+	if (command === "rollback") return "The older images failed, so the newer ones run again.";
+	return outages?.length === 0 ? `Rolled back: ${restored}.` : "Rolled back to the previous version.";
+}
+
+/** Names the images that are really there, because a restored version can have failed too. */
+function describeUnfinished(unfinished: readonly UnfinishedService[]): string {
+	const texts = [...groupBy(unfinished, ({ name }) => name)].map(([name, onHosts]) => {
+		const images = [...new Set(onHosts.flatMap((each) => each.images))];
+		return images.length === 0 ? `${name} is left unfinished` : `${name} is left on ${images.join(" and ")}`;
+	});
+	return texts.join(", and ");
+}
+
+export function describeHealth({ outages, alsoDown }: Judgement): string {
+	if (outages === undefined) return "The state of the routes is unknown.";
+	if (alsoDown?.length)
+		return `${describeOutages(outages)} According to disco status, ${describeOutages(alsoDown)}`.trim();
+	if (outages.length > 0) return describeOutages(outages);
+	return alsoDown === undefined ? "It is unknown whether a route is down; run disco status." : "No route is down.";
+}
+
+/** Returns what the user must still know if the requested or the previous version works. */
+function remind({ command, course, databases }: Ending): string {
+	if (command === "deploy") return course === "completed" ? "" : "Your files still describe the new version.";
+	if (course === "completed")
+		return "Data and settings are not restored, and your Compose file still names the newer images.";
+	return databases.length > 0 ? `${adviseForward(databases)}.` : "";
+}
+
+function adviseForward(databases: readonly string[]): string {
+	return `An older image may be unable to read the data of ${databases.join(", ")}, so go forward with a newer one`;
+}
+
+function warnOfConversion({ command, unfinished, databases }: Ending): string {
+	const names = new Set(unfinished.flatMap(({ name, mayBeConverting }) => (mayBeConverting ? name : [])));
+	if (names.size === 0) return "";
+
+	// No command replaces a database that does not listen yet, so only the user can stop it.
+	const guarded = databases.filter((name) => names.has(name));
+	const caution =
+		guarded.length > 0
+			? `read its log. If it is stuck or is not meant to listen, run docker compose stop ${guarded.join(" ")}`
+			: "read its log before you stop it";
+	const warning = `${[...names].join(", ")} may still be converting its data, so ${caution}.`;
+
+	// Without a way back, the advice that follows is already to run the command again.
+	const advisesWayBack = command === "deploy" && unfinished.some(({ wayBack }) => wayBack !== "none");
+	return advisesWayBack ? `${warning} If it becomes ready, run this command again.` : warning;
+}
+
+/** Suggests the command that brings back a working version. */
+function advise(ending: Ending): string {
+	const { command, course, outages, unfinished, wasDownBefore, selectionFlags, nextRelease, namedServices, databases } =
+		ending;
+	const format = (name: string, ...words: readonly string[]) =>
+		["disco", name, selectionFlags, ...words].filter(Boolean).join(" ");
+	const retry = `Fix the cause, and run: ${format(command)}`;
+
+	if (nextRelease !== undefined)
+		return `The next rollback skips this release, and goes to the one from ${nextRelease}: ${format("rollback", ...namedServices)}`;
+	if (outages?.length && outages.every(({ lacksCertificate }) => lacksCertificate))
+		return "The balancer keeps trying to get a certificate; see disco routes. If you have replaced a domain, add it back and deploy again.";
+	if (course === "completed") return "Fix the cause, or specify a working path with ROUTE_PROBE.";
+	if (course === "halted" || (course === "paused" && outages?.length === 0)) return retry;
+
+	// After a failed `disco rollback`, the Compose file describes the version that ran before.
+	if (command === "rollback" && databases.length > 0) return `${adviseForward(databases)}: ${format("deploy")}`;
+	if (command === "rollback" && unfinished.length > 0) return `To run the newer images again: ${format("deploy")}`;
+
+	const keptDatabases = databases.filter((name) => unfinished.some((each) => each.name === name));
+	const mayGoBack = unfinished.filter(({ name, wayBack }) => wayBack === "image" && !databases.includes(name));
+	const upgraded = [...new Set(mayGoBack.map(({ name }) => name))];
+	if (upgraded.length > 0) return `To run the previous image again: ${format("rollback", ...upgraded)}`;
+
+	// The previous Compose file would also bring back the older image of a database.
+	if (keptDatabases.length > 0)
+		return `${adviseForward(keptDatabases)}. A service that is not a database needs failure_action: rollback. ${retry}`;
+	if (unfinished.some(({ wayBack }) => wayBack === "settings"))
+		return `To return to the previous version, restore the previous Compose file, and run: ${format("deploy")}`;
+
+	if (unfinished.length > 0 || !outages?.length) return retry;
+	return `${wasDownBefore ? "The outage began before this deployment." : "The new version may have changed the data."} ${retry}`;
+}
+
+export function describeOutages(outages: readonly Outage[]): string {
+	const texts = outages
+		.slice(0, outagesMax)
+		.map(({ route, reason, isUnconfirmed }) => `${route} ${isUnconfirmed ? "fails" : "is down"}: ${reason}.`);
+
+	const omitted = outages.length - outagesMax;
+	if (omitted > 0) texts.push(`${omitted} more ${omitted === 1 ? "route is" : "routes are"} failing.`);
+	return texts.join(" ");
+}

@@ -1,0 +1,47 @@
+/** Reduces the verdict of `disco status` to the part that a deployment needs. Does no I/O. */
+import type { MergedRoute, Verdict } from "../../lib/api/index.ts";
+import { hasLeader, mayHideRoutes } from "../../lib/api/verdict/unknown-facts.ts";
+
+export interface StatusRoute extends Pick<MergedRoute, "Address" | "Service" | "Project" | "Cause" | "Total"> {
+	readonly Instances: readonly { readonly ID: string; readonly Node: string }[];
+	/** Set if the status counts the route as down. */
+	readonly downReason?: string;
+}
+
+/** The routes of all projects. */
+export interface RouteStatus {
+	readonly routes: readonly StatusRoute[];
+	/** Whether every route that is down is listed. */
+	readonly isKnown: boolean;
+	/** Whether a balancer has left healthy routes out of its report. */
+	readonly isTruncated: boolean;
+}
+
+export const unknownStatus: RouteStatus = { routes: [], isKnown: false, isTruncated: false };
+
+export function toRouteStatus(verdict: Verdict): RouteStatus {
+	const { Problems, Counts, Routes = [], Balancers = [] } = verdict;
+	const failures = new Set(Problems.map(({ Code, Subject }) => `${Code} ${Subject.Name}`));
+
+	const routes = Routes.map(({ Address, Service, Project, Cause, Total, Instances, State, Problems: [reason] }) => {
+		const isDown = (State === "down" || State === "refused") && failures.has(`route-${State} ${Address}`);
+		return {
+			...{ Address, Service, Total, Instances: Instances.map(({ ID, Node }) => ({ ID, Node })) },
+			...(Project && { Project }),
+			...(Cause && { Cause }),
+			...(isDown && { downReason: reason ?? "it is not working" }),
+		};
+	});
+
+	const needsNoBalancer =
+		Balancers.length === 0 && !(Counts["balancer-missing"] || Counts["routes-unknown"] || Counts.starting);
+	return {
+		routes,
+		isKnown: hasLeader(verdict) && (needsNoBalancer || !mayHideRoutes(verdict)),
+		isTruncated: Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0),
+	};
+}
+
+export function isSameRoute(one: StatusRoute, other: StatusRoute): boolean {
+	return one.Address === other.Address && one.Project === other.Project && one.Service === other.Service;
+}

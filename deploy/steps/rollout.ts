@@ -1,0 +1,218 @@
+import { errorMessage } from "../../lib/errors.ts";
+import { BadVersion } from "../errors.ts";
+import { type Container, isAmong, isRunning, listNames } from "../plan/container.ts";
+import { defersInterruption, mayConvertData } from "../plan/keep-rule.ts";
+import { Dependents } from "./dependents.ts";
+import { drain, removeContainers, returnToRotation, setMaintenance, stopContainers, warnOnFailure } from "./drain.ts";
+import { Monitor } from "./monitor.ts";
+import type { RouteFinding } from "./route-probes.ts";
+import type { Run } from "./run-context.ts";
+import { readContainers, type Target } from "./target.ts";
+
+const rollbackDrainMs = 10_000;
+
+/**
+ * Carries out the update of one service on one host. Each subclass implements one strategy: `Job`, `Start`,
+ * `StartFirst` or `StopFirst`.
+ */
+export abstract class Rollout {
+	readonly target: Target;
+	readonly monitor: Monitor;
+	/** The first failure that did not abort the deployment, for example because of `failure_action: continue`. */
+	ignoredFailure: BadVersion | undefined;
+	/**
+	 * Set if a dependent's route fails with this new version, but may recover once a later rollout replaces that
+	 * dependent. The traffic watch is then skipped, because it would only prolong the outage.
+	 */
+	hasPostponedCheck = false;
+	protected readonly run: Run;
+	protected readonly dependents: Dependents;
+
+	/** By default, the new containers may restart during startup only if no previous version is running. */
+	constructor(target: Target, run: Run, isLenient = !target.previous.some(isRunning)) {
+		this.target = target;
+		this.run = run;
+		this.monitor = new Monitor(target, run, { isLenient });
+		this.dependents = new Dependents(target);
+	}
+
+	/** Starts the new version, in a way that `rollBack` can undo. */
+	abstract apply(): Promise<void>;
+
+	/**
+	 * Undoes `apply`. Returns undefined if the previous state was restored, and otherwise the reason why it was not.
+	 */
+	abstract rollBack(run: Run): Promise<string | undefined>;
+
+	/**
+	 * When a rollback undoes this rollout: `first` if it has failed and its requests are being held, `last` if it only
+	 * has to remove containers, and otherwise in dependency order.
+	 */
+	get rollbackTurn(): "first" | "in order" | "last" {
+		return "in order";
+	}
+
+	/**
+	 * Switches visitors back to a previous version that is still running. Takes effect when the journal is next saved.
+	 */
+	switchBack(): void {}
+
+	containers(): Promise<readonly Container[]> {
+		return readContainers(this.target);
+	}
+
+	/** Splits the service's containers into those that remain after the update, and those that have yet to be removed. */
+	async partition(): Promise<Record<"current" | "obsolete", readonly Container[]>> {
+		const all = await this.containers();
+		const obsolete = all.filter((container) => isAmong(this.target.obsolete, container));
+		return { obsolete, current: all.filter((container) => !obsolete.includes(container)) };
+	}
+
+	/**
+	 * Stops the drained containers, but keeps them for a rollback. Returns whether there are dependent proxies that cache
+	 * addresses. Those have used the old containers until now, so the caller must watch their traffic again.
+	 */
+	async stopObsolete(run: Run): Promise<boolean> {
+		const obsolete = (await this.partition()).obsolete.filter(({ State }) => State.Status !== "exited");
+		if (obsolete.length === 0) return false;
+
+		const hasProxies = (await this.dependents.findCachingProxies()).length > 0;
+		if (hasProxies) await this.dependents.hold(run);
+
+		await stopContainers(this.target, obsolete, run);
+		await this.dependents.refresh(run);
+
+		if (hasProxies) await this.awaitStep(this.requireRoutes(this.dependents.ownsFinding, run));
+		await this.releaseDependents(run);
+		return hasProxies;
+	}
+
+	/** Restarts a container that may still use this service's previous address. Returns whether it did. */
+	repair(finding: RouteFinding, run: Run): Promise<boolean> {
+		return this.dependents.repair(finding, run);
+	}
+
+	async releaseDependents(run: Run): Promise<void> {
+		if (this.dependents.release(run)) await run.journal.save();
+	}
+
+	/**
+	 * Fails if a selected route responds worse than before. If a later rollout will replace that route's container, this
+	 * only prints a warning.
+	 */
+	protected async requireRoutes(isSelected: (finding: RouteFinding) => boolean, run: Run): Promise<void> {
+		const finding = await run.routes.awaitProbes(isSelected, run, (each) => this.repair(each, run));
+		if (finding === undefined) return;
+
+		const text = `${finding.route} fails with the new ${this.target.service.name}${this.target.onHost}: ${finding.text}`;
+		if (!run.routes.willBeReplaced(finding)) throw await this.monitor.errorWithLog(text);
+		run.output.warn(`${text}; the route will be checked again after the container that serves it has been replaced`);
+		this.hasPostponedCheck = true;
+	}
+
+	/**
+	 * Throws `BadVersion` for a failing route, with the new version's log as details, unless the service tolerates
+	 * failures.
+	 */
+	async fail(text: string): Promise<void> {
+		const failure = await this.monitor.errorWithLog(text);
+		await this.awaitStep(Promise.reject(failure));
+	}
+
+	/** Awaits a step, and tolerates a bad version if the service has `failure_action: continue`. */
+	async awaitStep(step: Promise<void>): Promise<void> {
+		try {
+			await step;
+		} catch (error) {
+			if (!(error instanceof BadVersion) || !this.continueDespite(error)) throw error;
+			this.run.output.details(error.details);
+			this.monitor.untrackAll();
+		}
+	}
+
+	/** Returns whether the deployment continues despite this failure. If so, it also prints and records the failure. */
+	protected continueDespite(failure: BadVersion): boolean {
+		if (this.target.service.failureAction !== "continue") return false;
+
+		this.run.output.line(`  ${failure.message}; continuing because of failure_action: continue`);
+		this.ignoredFailure ??= failure;
+		this.run.routes.disableChecks();
+		return true;
+	}
+
+	protected async composeUp(...options: readonly string[]): Promise<void> {
+		const { host, service, onHost } = this.target;
+		this.run.signal.throwIfAborted();
+		this.run.output.showWaiting(`starting ${service.name}`);
+
+		await host.compose.up(service.name, options).catch((error: unknown) => {
+			throw new BadVersion(service.name, `Compose failed to start ${service.name}${onHost}`, [errorMessage(error)]);
+		});
+	}
+
+	/** Registers containers of the new version with the monitor and the route checks, and says what Ctrl-C risks. */
+	protected track(containers: readonly Container[], startMs: number): void {
+		this.monitor.track(containers, startMs);
+		this.run.routes.markStarted(containers);
+
+		const { target } = this;
+		if (mayConvertData(target) && !defersInterruption(target) && target.previous.some(isRunning))
+			this.run.output.line(
+				`  ${target.service.name}${target.onHost} is starting on the data in ${target.dataPath}; Ctrl-C would stop it, even during a migration`,
+			);
+	}
+
+	/** Removes the stopped obsolete containers, because Compose would start them again. */
+	protected async removeStopped(): Promise<void> {
+		const stopped = this.target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
+		await removeContainers(this.target, stopped, this.run);
+	}
+
+	/** Splits the service's containers into those that a rollback returns to, and those that it removes. */
+	async splitByVersion(): Promise<Record<"previous" | "added", readonly Container[]>> {
+		const containers = await this.containers();
+		const previous = containers.filter((container) => isAmong(this.target.previous, container));
+		return { previous, added: containers.filter((container) => !previous.includes(container)) };
+	}
+
+	/** Lets the previous containers serve again, and removes the added ones. */
+	protected async removeAdded(run: Run): Promise<void> {
+		const { target } = this;
+		const { previous, added } = await this.splitByVersion();
+		await this.#startAgain(previous, run);
+		await returnToRotation(target, previous, run);
+
+		await warnOnFailure(drain(target, added, { deadlineMs: rollbackDrainMs }, run), run);
+		await removeContainers(target, added, run);
+		if (added.length > 0) run.output.line(`  removed ${listNames(added)}${target.onHost}`);
+	}
+
+	/** Starts the previous containers that `stopObsolete` has stopped, and waits until they are ready. */
+	async #startAgain(previous: readonly Container[], run: Run): Promise<void> {
+		const { target } = this;
+		const stopped = previous.filter(
+			(each) => each.State.Status === "exited" && isAmong(target.previous.filter(isRunning), each),
+		);
+		if (stopped.length === 0) return;
+
+		const startMs = run.clock.monotonicMs();
+		for (const { Id } of stopped) await target.host.engine.start(Id);
+		await setMaintenance(target, stopped, "off");
+
+		await this.awaitRestored(stopped, startMs, run);
+	}
+
+	/**
+	 * Waits until containers of the previous version are ready again. They may restart meanwhile. They get the longer
+	 * time limit, because no other version could take their place.
+	 */
+	protected async awaitRestored(containers: readonly Container[], startMs: number, run: Run): Promise<Monitor> {
+		const monitor = new Monitor({ ...this.target, hasRoute: this.target.hadRoute }, run, { isLenient: true });
+		monitor.mustListen = this.monitor.mustListen;
+		monitor.readyMs = run.conversionMs;
+		monitor.track(containers, startMs);
+
+		await monitor.waitUntil("ready");
+		return monitor;
+	}
+}

@@ -1,0 +1,122 @@
+import { computed, type Signal, signal } from "@preact/signals";
+import { useEffect, useLayoutEffect } from "preact/hooks";
+import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../lib/api/index.ts";
+import type { State } from "../health.ts";
+import { buildRouteStates, buildServiceStates, findLostServers } from "../situation.ts";
+import { usePolled } from "./consumers.ts";
+import { interruption, isVisible, type Live, notLoaded, toFailure } from "./live.ts";
+import { useLiveList } from "./live-list.ts";
+import { fetchJson, type JsonResponse } from "./request.ts";
+import { isAnonymous } from "./token.ts";
+
+// The data that every page needs for the navigation, the alarm banner and the tab title. `StatusLoader` reads it once
+// for all pages. The "verdict" is the agent's assessment of the datacenter: its overall status and its problems.
+
+export const liveServices = signal<Live<readonly BriefServiceSummary[]>>(notLoaded);
+export const liveServers = signal<Live<AutopilotState>>(notLoaded);
+export const liveVerdict = signal<Live<Verdict>>(notLoaded);
+
+/** The current verdict. It is undefined after a failed read, because an outdated status would be misleading. */
+export const verdict = computed(() => (liveVerdict.value.failure === undefined ? liveVerdict.value.value : undefined));
+export const problems = computed(() => verdict.value?.Problems ?? []);
+
+export const lostServers = computed(() => findLostServers(liveServers.value.value));
+export const services = computed(() => buildServiceStates(liveServices.value.value ?? [], lostServers.value));
+export const balancers = computed(() => liveVerdict.value.value?.Balancers ?? []);
+export const routes = computed(() => buildRouteStates(liveVerdict.value.value?.Routes ?? [], services.value));
+
+/** Recent samples of the requests per second, oldest first. */
+export const rates = signal<readonly number[]>([]);
+const ratesMax = 48;
+
+export type Rates = Pick<RouteTraffic, "RequestsPerSecond" | "ErrorsPerSecond">;
+
+export function sumTraffic(all: readonly { readonly route: { readonly Traffic: Rates } }[]): Rates {
+	const sum = (field: keyof Rates) => all.reduce((total, { route }) => total + route.Traffic[field], 0);
+	return { RequestsPerSecond: sum("RequestsPerSecond"), ErrorsPerSecond: sum("ErrorsPerSecond") };
+}
+
+const statusStates = { ok: "passing", unknown: "none", warning: "warning", failure: "critical" } as const;
+
+/** The state and heading of the overall status. `none` means that the state is unknown. */
+export const headline = computed((): { readonly state: State; readonly text: string } => {
+	if (verdict.value === undefined) return { state: "none", text: "Status unknown" };
+	const { Status, Headline, Counts } = verdict.value;
+	const isLimitedByToken = Status === "unknown" && Counts["token-limited"] !== undefined;
+	if (!isLimitedByToken) return { state: statusStates[Status], text: Headline };
+
+	return {
+		state: "none",
+		text: isAnonymous() ? "Log in to see the full status" : "This token sees only part of the status",
+	};
+});
+
+/** The status is polled more often than other data, because every page shows it. */
+const verdictPollMs = 1_500;
+
+/** Reads the verdict. It counts as partial if the agent reports that the token may not see everything. */
+async function readVerdict(abortSignal: AbortSignal): Promise<JsonResponse<Verdict>> {
+	const response = await fetchJson<Verdict>(paths.verdict, abortSignal);
+	return { ...response, isPartial: response.value.Counts["token-limited"] !== undefined };
+}
+
+const paths = {
+	services: "v1/internal/ui/services?brief",
+	verdict: "v1/disco/verdict?routes&limit=20",
+	servers: "v1/operator/autopilot/state?lost",
+} as const;
+
+/**
+ * The polling interval in a hidden tab. Such a tab keeps no stream open, but still polls so that the status in its
+ * title stays current.
+ */
+const hiddenPollMs = 60_000;
+
+async function refreshVerdict(abortSignal: AbortSignal): Promise<void> {
+	try {
+		const { value, isPartial } = await readVerdict(abortSignal);
+		liveVerdict.value = { value, isPartial, failure: undefined, readAt: new Date() };
+	} catch (error) {
+		if (!abortSignal.aborted) liveVerdict.value = { ...liveVerdict.peek(), failure: toFailure(error, new Date()) };
+	}
+}
+
+/**
+ * Keeps the signals in this file up to date, and renders nothing. Give it a `key` that changes with the token and the
+ * datacenter, so that it starts over when they change.
+ */
+export function StatusLoader() {
+	const live = useLiveList<BriefServiceSummary>(paths.services, ({ Name }) => Name).value;
+	const polledVerdict = usePolled(readVerdict, verdictPollMs);
+	const servers = usePolled((abortSignal) => fetchJson<AutopilotState>(paths.servers, abortSignal));
+
+	usePublish(liveServices, live);
+	usePublish(liveVerdict, polledVerdict);
+	usePublish(liveServers, servers);
+	usePublish(interruption, live.failure);
+
+	// Record a sample of the request rate for each new verdict.
+	useLayoutEffect(() => {
+		const rate = sumTraffic(routes.peek()).RequestsPerSecond;
+		rates.value = polledVerdict.value === undefined ? [] : [...rates.peek(), rate].slice(-ratesMax);
+	}, [polledVerdict.value]);
+
+	useEffect(() => {
+		if (isVisible.value) return;
+		const controller = new AbortController();
+		const timer = setInterval(() => void refreshVerdict(controller.signal), hiddenPollMs);
+		return () => {
+			clearInterval(timer);
+			controller.abort();
+		};
+	}, [isVisible.value]);
+
+	return null;
+}
+
+/** Copies a value into a signal that other components read. */
+function usePublish<T>(shared: Signal<T>, value: T): void {
+	useLayoutEffect(() => {
+		shared.value = value;
+	}, [value]);
+}

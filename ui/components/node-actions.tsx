@@ -1,0 +1,150 @@
+import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../lib/api/index.ts";
+import { agentStatus, type Instance, removeNode, runForEach, setMaintenance } from "../api/agents.ts";
+import { denialFor } from "../api/permissions.ts";
+import { describeError } from "../api/request.ts";
+import { settings } from "../settings.ts";
+import { serversService } from "../situation.ts";
+import { pluralize } from "../words.ts";
+import { confirmAction } from "./action.tsx";
+import { Button } from "./button.tsx";
+import { notify } from "./notices.tsx";
+import { Remaining } from "./remaining.tsx";
+
+/** The fields of a node that its actions need. */
+interface Node {
+	readonly Node: string;
+	readonly Services: readonly Pick<NodeSummary["Services"][number], "Service">[];
+	readonly Checks: Instance["Checks"];
+}
+
+/** Returns the reason why the user may not change a node, or undefined if they may. */
+function nodeWriteDenial(node: string): string | undefined {
+	return denialFor({ Resource: "node", Access: "write", Segment: node }).value;
+}
+
+/** Actions for a node, next to its title. A node whose agent is alive cannot be removed. */
+export function NodeActions({ node }: { readonly node: Node }) {
+	const { Node: name, Checks: checks } = node;
+	const denial = nodeWriteDenial(name);
+	const agent = agentStatus(checks);
+	const isInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
+	// Removing a node whose agent has failed also removes it from the gossip pool, which requires `operator:write`.
+	const forceLeaveDenial = denialFor({ Resource: "operator", Access: "write" }).value;
+
+	return (
+		<>
+			{isInMaintenance ? (
+				<Button denial={denial} onClick={() => void endMaintenance([name])}>
+					End maintenance
+				</Button>
+			) : (
+				agent !== "failed" && (
+					<Button denial={denial} shortcut="m" onClick={() => askForMaintenance([name], serviceNames(node))}>
+						Maintenance…
+					</Button>
+				)
+			)}
+			{agent !== "alive" && name !== settings.node && (
+				<Button
+					isDanger
+					denial={denial ?? (agent === "failed" ? forceLeaveDenial : undefined)}
+					onClick={() => confirmRemoveNode(node, agent)}
+				>
+					Remove…
+				</Button>
+			)}
+		</>
+	);
+}
+
+type SelectedNode = Pick<BriefNodeSummary, "Node" | "Status">;
+
+/**
+ * Actions for the selected nodes. Starting maintenance skips the nodes that are already in maintenance, so that undoing
+ * the action does not end theirs.
+ */
+export function SelectedNodesActions({ nodes }: { readonly nodes: readonly SelectedNode[] }) {
+	const denial = nodes.map(({ Node: name }) => nodeWriteDenial(name)).find((reason) => reason !== undefined);
+	const selectNames = (isInMaintenance: boolean) =>
+		nodes.filter(({ Status: state }) => (state === "maintenance") === isInMaintenance).map(({ Node: name }) => name);
+	const [inService, inMaintenance] = [selectNames(false), selectNames(true)];
+
+	return (
+		<>
+			{inService.length > 0 && (
+				<Button denial={denial} shortcut="m" onClick={() => askForMaintenance(inService, [])}>
+					Maintenance…
+				</Button>
+			)}
+			{inMaintenance.length > 0 && (
+				<Button denial={denial} onClick={() => void endMaintenance(inMaintenance)}>
+					End maintenance
+				</Button>
+			)}
+		</>
+	);
+}
+
+function serviceNames({ Services: services }: Node): readonly string[] {
+	return [...new Set(services.map(({ Service: service }) => service))].filter((name) => name !== serversService);
+}
+
+function describeNodes(names: readonly string[]): string {
+	return names.length === 1 ? (names[0] ?? "") : `${names.length} nodes`;
+}
+
+function askForMaintenance(names: readonly string[], services: readonly string[]): void {
+	const subject = describeNodes(names);
+	confirmAction({
+		title: `Maintenance for ${subject}`,
+		effect: (
+			<>
+				<p>Takes all instances on {subject} out of service. Their processes keep running.</p>
+				<Remaining services={services} isAffected={({ Node: { Node: node } }) => names.includes(node)} />
+			</>
+		),
+		field: { label: "Reason" },
+		typed: names.length > 1 ? subject : undefined,
+		verb: "Start maintenance",
+		run: async (reason) => {
+			const setAll = (enable: boolean) => runForEach(names, (name) => setMaintenance(name, "", enable, reason));
+			await setAll(true);
+			notify(`Maintenance started for ${subject}.`, () => setAll(false));
+		},
+	});
+}
+
+async function endMaintenance(names: readonly string[]): Promise<void> {
+	try {
+		await runForEach(names, (name) => setMaintenance(name, "", false));
+		notify(`Maintenance ended for ${describeNodes(names)}.`);
+	} catch (error) {
+		notify(describeError(error));
+	}
+}
+
+function confirmRemoveNode(node: Node, agent: "failed" | "none"): void {
+	const { Node: name, Services: services, Checks: checks } = node;
+	const explanation =
+		agent === "failed"
+			? "Its agent has failed. If the machine returns, it registers itself again."
+			: "No agent runs on it. The program that registered it may do so again.";
+
+	confirmAction({
+		title: `Remove ${name}`,
+		effect: (
+			<>
+				<p>
+					Removes {name} with {pluralize(services.length, "service")}, {pluralize(checks.length, "check")} and all its
+					sessions, which releases their locks.
+				</p>
+				<p>{explanation}</p>
+			</>
+		),
+		verb: "Remove",
+		run: async () => {
+			await removeNode(name);
+			notify(`${name} was removed.`);
+		},
+	});
+}

@@ -1,0 +1,255 @@
+import type { ComponentChildren } from "preact";
+import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
+import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
+import {
+	agentStatus,
+	deregister,
+	drain,
+	type Instance,
+	readInstances,
+	runForEach,
+	setMaintenance,
+} from "../api/agents.ts";
+import { denialFor } from "../api/permissions.ts";
+import { describeError } from "../api/request.ts";
+import { confirmAction } from "./action.tsx";
+import { Button } from "./button.tsx";
+import { notify } from "./notices.tsx";
+import { Remaining } from "./remaining.tsx";
+
+const isInMaintenance = ({ Service: { ID: id }, Checks: checks }: Instance) =>
+	checks.some((check) => check.CheckID === `${serviceMaintenancePrefix}${id}`);
+
+const isSameInstance = (a: Instance, b: Instance) => a.Node.Node === b.Node.Node && a.Service.ID === b.Service.ID;
+
+function instanceName({ Service: { ID }, Node: { Node } }: Instance): string {
+	return shortInstanceName({ ID, Node });
+}
+
+/** Returns the reason why the user may not change a service, or undefined if they may. */
+function serviceWriteDenial(service: string): string | undefined {
+	return denialFor({ Resource: "service", Access: "write", Segment: service }).value;
+}
+
+/** Actions for all instances of a service, next to its title. */
+export function ServiceActions({
+	name,
+	instances,
+}: {
+	readonly name: string;
+	readonly instances: readonly Instance[];
+}) {
+	const denial = serviceWriteDenial(name);
+	const inMaintenance = instances.filter(isInMaintenance);
+
+	return (
+		<>
+			{inMaintenance.length < instances.length && (
+				<Button denial={denial} shortcut="m" onClick={() => askForMaintenance([name])}>
+					Maintenance…
+				</Button>
+			)}
+			{inMaintenance.length > 0 && (
+				<Button denial={denial} onClick={() => void endMaintenance(async () => inMaintenance, name)}>
+					End maintenance
+				</Button>
+			)}
+		</>
+	);
+}
+
+/** Actions for the selected services of the list. */
+export function SelectedServicesActions({ names }: { readonly names: readonly string[] }) {
+	const denial = names.map(serviceWriteDenial).find((reason) => reason !== undefined);
+	const endAll = () => endMaintenance(() => readAllInstances(names), describeServices(names));
+
+	return (
+		<>
+			<Button denial={denial} shortcut="m" onClick={() => askForMaintenance(names)}>
+				Maintenance…
+			</Button>
+			<Button denial={denial} onClick={() => void endAll()}>
+				End maintenance
+			</Button>
+		</>
+	);
+}
+
+function describeServices(names: readonly string[]): string {
+	return names.length === 1 ? (names[0] ?? "") : `${names.length} services`;
+}
+
+/** Asks for confirmation, then puts all instances of the services into maintenance. */
+function askForMaintenance(names: readonly string[]): void {
+	const subject = describeServices(names);
+
+	confirmAction({
+		title: `Maintenance for ${subject}`,
+		effect: (
+			<>
+				<p>Takes all instances out of service. Their processes keep running.</p>
+				<Remaining services={names} isAffected={() => true} />
+			</>
+		),
+		field: { label: "Reason" },
+		typed: subject,
+		verb: "Start maintenance",
+		run: async (reason) => {
+			const instances = await readAllInstances(names);
+			// Skip the instances that are already in maintenance, so that undoing this action does not end theirs.
+			await startMaintenance(
+				instances.filter((each) => !isInMaintenance(each)),
+				reason,
+				subject,
+			);
+		},
+	});
+}
+
+async function startMaintenance(instances: readonly Instance[], reason: string, subject: string): Promise<void> {
+	const setAll = (enable: boolean) =>
+		runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, enable, reason));
+	await setAll(true);
+	notify(`Maintenance started for ${subject}.`, () => setAll(false));
+}
+
+async function readAllInstances(services: readonly string[]): Promise<readonly Instance[]> {
+	const all: Instance[] = [];
+	await runForEach(services, async (service) => {
+		all.push(...(await readInstances(service)));
+	});
+	return all;
+}
+
+async function endMaintenance(loadInstances: () => Promise<readonly Instance[]>, subject: string): Promise<void> {
+	try {
+		const instances = (await loadInstances()).filter(isInMaintenance);
+		await runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, false));
+		notify(`Maintenance ended for ${subject}.`);
+	} catch (error) {
+		notify(describeError(error));
+	}
+}
+
+/** Actions for one instance. `children` are placed before the Deregister button. */
+export function InstanceActions({
+	instance,
+	children,
+}: {
+	readonly instance: Instance;
+	readonly children: ComponentChildren;
+}) {
+	const { Service: service, Node: node, Checks: checks } = instance;
+	const denial = serviceWriteDenial(service.Service);
+	const name = instanceName(instance);
+	const isNodeInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
+	const agent = agentStatus(checks);
+
+	return (
+		<>
+			{isInMaintenance(instance) ? (
+				<Button
+					isSmall
+					denial={denial}
+					label={`End maintenance for ${name}`}
+					onClick={() => void endMaintenance(async () => [instance], name)}
+				>
+					End maintenance
+				</Button>
+			) : (
+				agent !== "failed" && (
+					<>
+						<Button
+							isSmall
+							denial={denial}
+							label={`Maintenance for ${name}`}
+							onClick={() => askForInstanceMaintenance(instance)}
+						>
+							Maintenance…
+						</Button>
+						<Button isSmall denial={denial} label={`Drain ${name}`} onClick={() => confirmDrain(instance)}>
+							Drain…
+						</Button>
+					</>
+				)
+			)}
+			{children}
+			<Button isSmall isDanger denial={denial} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
+				Deregister…
+			</Button>
+			{isNodeInMaintenance && <span class="quiet">The whole node {node.Node} is in maintenance.</span>}
+		</>
+	);
+}
+
+/** Shows how many instances of the service will still work without this one. */
+function RemainingWithout({ instance }: { readonly instance: Instance }) {
+	return <Remaining services={[instance.Service.Service]} isAffected={(other) => isSameInstance(other, instance)} />;
+}
+
+function askForInstanceMaintenance(instance: Instance): void {
+	const name = instanceName(instance);
+	confirmAction({
+		title: `Maintenance for ${name}`,
+		effect: (
+			<>
+				<p>Takes {name} out of service. Its process keeps running.</p>
+				<RemainingWithout instance={instance} />
+			</>
+		),
+		field: { label: "Reason" },
+		verb: "Start maintenance",
+		run: (reason) => startMaintenance([instance], reason, name),
+	});
+}
+
+function confirmDrain(instance: Instance): void {
+	const { ID: id } = instance.Service;
+	const { Node: node } = instance.Node;
+	const name = instanceName(instance);
+
+	confirmAction({
+		title: `Drain ${name}`,
+		effect: (
+			<>
+				<p>
+					Sends no new clients to {name}. Load balancers let its open connections finish. It then enters maintenance.
+				</p>
+				<RemainingWithout instance={instance} />
+			</>
+		),
+		field: { label: "Drain timeout", initial: "10s" },
+		verb: "Drain",
+		run: async (time) => {
+			await drain(node, id, time);
+			notify(`${name} is draining.`, () => setMaintenance(node, id, false));
+		},
+	});
+}
+
+function askToDeregister(instance: Instance): void {
+	const { ID: id } = instance.Service;
+	const { Node: node } = instance.Node;
+	const name = instanceName(instance);
+	// The effect depends on the status of the node's agent.
+	const effects = {
+		alive: `Removes ${name} and its checks from the agent on ${node}. The instance can be registered again.`,
+		failed: `Removes ${name} from the catalog, because the agent on ${node} has failed. If the agent returns, it registers the instance again.`,
+		none: `Removes ${name} from the catalog. The program that registered it may do so again.`,
+	};
+
+	confirmAction({
+		title: `Deregister ${name}`,
+		effect: (
+			<>
+				<p>{effects[agentStatus(instance.Checks)]}</p>
+				<RemainingWithout instance={instance} />
+			</>
+		),
+		verb: "Deregister",
+		run: async () => {
+			await deregister(node, id);
+			notify(`${name} was deregistered.`);
+		},
+	});
+}

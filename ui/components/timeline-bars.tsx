@@ -1,0 +1,201 @@
+import { signal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
+import type { Timeline, TimelineEntry } from "../../lib/api/index.ts";
+import { interruption } from "../api/live.ts";
+import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
+import type { State } from "../health.ts";
+import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
+import { type Check, worstReason } from "./checks.tsx";
+import { Segments } from "./choices.tsx";
+import { Reason, stateLabels } from "./state.tsx";
+import { formatAge, formatTime, now } from "./time.tsx";
+
+// Draws the health history of an instance or check as a row of bars, each of which covers a few minutes. The page calls
+// `useTimelineHistory` once to load the changes, and all components in this file share the result.
+
+type Checks = Parameters<typeof buildSpans>[0];
+
+interface History {
+	readonly entries: readonly TimelineEntry[];
+	readonly readAtMs: number;
+	/** The start of the period that the entries cover. Earlier states are unknown. */
+	readonly knownFromMs: number;
+}
+
+/** The changes that the bars on the page show. */
+const loadedHistory = signal<History | undefined>(undefined);
+
+/**
+ * The maximum number of entries that the agent returns in one response. If there are more, only the newest are read,
+ * and the oldest bars show no data.
+ */
+const changesMax = 1000;
+const minuteMs = 60_000;
+
+/**
+ * Loads the changes of a service or node once for all the bars on its page. Pass the checks that the page shows, so
+ * that the changes are reread when the status of one of them changes.
+ */
+export function useTimelineHistory(kind: "service" | "node", name: string, checks: Checks): void {
+	const { minutes } = chosenRange();
+	const statuses = checks.map(({ CheckID: id, Status: status }) => `${id} ${status}`).join("\n");
+
+	useEffect(() => {
+		const controller = new AbortController();
+		const query = { [kind]: name, kind: "check,service,node", since: `${minutes}m`, limit: String(changesMax) };
+		readTimeline(query, controller.signal).then(
+			({ value }) => {
+				loadedHistory.value = toHistory(value, minutes);
+			},
+			// The page already reports that the agent is unreachable. Without changes, no bars are drawn.
+			() => {},
+		);
+		return () => controller.abort();
+	}, [kind, name, minutes, statuses]);
+
+	// Clear the history when the user leaves the page, so that the next page does not draw it.
+	useEffect(
+		() => () => {
+			loadedHistory.value = undefined;
+		},
+		[kind, name],
+	);
+}
+
+function toHistory({ HistorySince: since, Next: next, Entries: entries }: Timeline, minutes: number): History {
+	const readAtMs = Date.now();
+	// If the response was truncated, it covers only the time since its oldest entry. Otherwise, it covers everything
+	// since the agent began to record changes.
+	const coveredSince = next === undefined ? since : entries.at(-1)?.Time;
+	const knownFromMs = Math.max(
+		readAtMs - minutes * minuteMs,
+		coveredSince === undefined ? readAtMs : Date.parse(coveredSince),
+	);
+	return { entries, readAtMs, knownFromMs };
+}
+
+/** Returns the changes that the page has read for its bars, newest first. */
+export function loadedChanges(): readonly TimelineEntry[] {
+	return loadedHistory.value?.entries ?? [];
+}
+
+/**
+ * Returns the states of some checks over time, oldest first. `isRelevant` selects the changes that belong to these
+ * checks.
+ */
+export function spansForChecks(checks: Checks, isRelevant: (entry: TimelineEntry) => boolean): readonly Span[] {
+	const history = loadedHistory.value;
+	if (history === undefined) return [];
+	const { fromMs, toMs } = timeRange(history);
+	return buildSpans(checks, history.entries.filter(isRelevant), {
+		fromMs: Math.max(fromMs, history.knownFromMs),
+		toMs,
+	});
+}
+
+const cellCount = 30;
+
+/** Draws states over time. Worse states have taller bars, so that they can be told apart without colour. */
+export function Bars({ spans }: { readonly spans: readonly Span[] }) {
+	const history = loadedHistory.value;
+	if (history === undefined) return null;
+	const range = timeRange(history);
+
+	return (
+		<>
+			<span class="strip" aria-hidden="true">
+				{buildCells(spans, range, cellCount).map((span, at) => (
+					<i key={at} class={span?.state ?? "none"} title={span && describeSpan(span, range.toMs)} />
+				))}
+			</span>
+			<ul class="hidden">
+				{spans.flatMap((span) =>
+					span.state === undefined ? [] : <li key={span.fromMs}>{describeSpan(span, range.toMs)}</li>,
+				)}
+			</ul>
+		</>
+	);
+}
+
+interface CurrentStateProps {
+	readonly state: State;
+	readonly checks: readonly Check[];
+	readonly spans: readonly Span[];
+}
+
+const problemNouns = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
+
+/** Shows the current state or its cause, and how long it has lasted: `Healthy for 38 min, after maintenance`. */
+export function CurrentState({ state, checks, spans }: CurrentStateProps) {
+	// Find the last span with a different state. If the history does not end in the current state, it is out of date, and
+	// the duration is unknown.
+	const previous = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
+	const duration = previous === undefined ? "" : ` for ${formatAge(previous.toMs)}`;
+
+	if (state !== "passing" && state !== "none") {
+		return (
+			<>
+				<Reason state={state} text={worstReason(checks)} />
+				{duration}
+			</>
+		);
+	}
+
+	// Mention the previous state only if it was a problem.
+	const after =
+		previous?.state === undefined || previous.state === "passing" || previous.state === "none"
+			? ""
+			: `, after ${problemNouns[previous.state]}`;
+	return <>{stateLabels[state] + duration + after}</>;
+}
+
+export function Legend() {
+	return (
+		<ul class="legend">
+			<li>Each bar shows the worst state in {chosenRange().minutes / cellCount} minutes.</li>
+			{(["passing", "warning", "critical", "maintenance", "none"] as const).map((state) => (
+				<li key={state}>
+					<span class="strip">
+						<i class={state} />
+					</span>
+					{state === "none" ? "No data" : state === "maintenance" ? "Maintenance" : stateLabels[state]}
+				</li>
+			))}
+		</ul>
+	);
+}
+
+/**
+ * Returns the time range of the bars. It normally ends now, because the page rereads the changes whenever the status of
+ * a check changes, so the last state still applies. While the connection is lost, the range ends at the time when it
+ * was lost.
+ */
+function timeRange({ readAtMs }: History): Range {
+	const toMs = Math.max(readAtMs, interruption.value?.since.getTime() ?? now.value);
+	return { fromMs: toMs - chosenRange().minutes * minuteMs, toMs };
+}
+
+function describeSpan({ fromMs, toMs, state, reason }: Span, nowMs: number): string {
+	const end = toMs === nowMs ? "now" : formatTime(toMs);
+	return `${stateLabels[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${reason === "" ? "" : `: ${reason}`}`;
+}
+
+/** The time labels above the bars. */
+export function TimeAxis() {
+	const history = loadedHistory.value;
+	if (history === undefined) return null;
+	const { fromMs, toMs } = timeRange(history);
+
+	return (
+		<span class="axis">
+			<span>{formatTime(fromMs)}</span>
+			<span>{formatTime((fromMs + toMs) / 2)}</span>
+			<span>{interruption.value === undefined ? "now" : formatTime(toMs)}</span>
+		</span>
+	);
+}
+
+/** Lets the user choose the time range, which is kept in the URL. */
+export function TimeChoice() {
+	return <Segments name="time" label="Time" options={ranges.map(({ value, label }) => [value, label])} />;
+}

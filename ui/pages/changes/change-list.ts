@@ -1,0 +1,107 @@
+import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../lib/api/index.ts";
+import { parseDeploymentKey } from "../../../lib/catalog/deployments.ts";
+
+/** The changes that the page has read, newest first. */
+export interface ChangeList {
+	readonly entries: readonly TimelineEntry[];
+	/** The cursor for reading older changes, or undefined if there are none. */
+	readonly next: string | undefined;
+	/** The time at which the agent's history begins. */
+	readonly since: string | undefined;
+}
+
+/**
+ * Merges a freshly read page of the newest changes into the list. If the page does not overlap the list,
+ * changes in between would be missing, so the page replaces the list instead.
+ */
+export function withNewest(list: ChangeList | undefined, page: Timeline): ChangeList {
+	const { Entries: newest, Next: next, HistorySince: since } = page;
+	const oldestInPage = newest.at(-1);
+	const newestInList = list?.entries[0];
+	const overlapsList =
+		list !== undefined &&
+		(next === undefined || newestInList === undefined || isSameOrNewer(newestInList, oldestInPage));
+	if (!overlapsList) return { entries: newest, next, since };
+
+	// Keep only the list's entries that are older than the page. An entry in the page's time range that the page no
+	// longer contains has been merged into another one by the agent.
+	const older = next === undefined ? [] : list.entries.filter((entry) => !isSameOrNewer(entry, oldestInPage));
+	return { entries: [...newest, ...older], next: older.length === 0 ? next : list.next, since };
+}
+
+/** Appends a page of older changes to the list. */
+export function withOlder(list: ChangeList, { Entries: older, Next: next }: Timeline): ChangeList {
+	return { ...list, entries: [...list.entries, ...older], next };
+}
+
+/**
+ * Returns whether `a` is the same entry as `b`, or newer. An ID is a Raft index and a position within that write, such
+ * as `42.1`.
+ */
+function isSameOrNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): boolean {
+	const [index = 0, order = 0] = (a?.ID ?? "").split(".").map(Number);
+	const [otherIndex = 0, otherOrder = 0] = (b?.ID ?? "").split(".").map(Number);
+	return index > otherIndex || (index === otherIndex && order >= otherOrder);
+}
+
+/**
+ * Returns the project's name if a change records the result of `disco deploy`, and otherwise undefined. The note of
+ * such a change describes the result.
+ */
+export function deployedProject({ Kind: kind, Key: key = "", Note: note }: TimelineEntry): string | undefined {
+	return kind === "key" && note ? parseDeploymentKey(key, "result") : undefined;
+}
+
+const minuteMs = 60_000;
+
+/** One or more similar changes, which are shown in one row. */
+export type Group = readonly [TimelineEntry, ...TimelineEntry[]];
+
+/**
+ * Returns whether a change removes a check or adds a passing one, other than a maintenance check. That normally happens
+ * when an instance is registered or deregistered, so the Overview omits these changes.
+ */
+export function isRoutine({ Kind: kind, CheckID: id = "", Before: before, After: after }: TimelineEntry): boolean {
+	return (
+		kind === "check" &&
+		!isMaintenanceCheck(id) &&
+		(after === undefined || (before === undefined && after === "passing"))
+	);
+}
+
+/** Groups similar changes that happened to several instances or nodes in the same minute. */
+export function groupChanges(entries: readonly TimelineEntry[]): readonly Group[] {
+	const groups = new Map<string, [TimelineEntry, ...TimelineEntry[]]>();
+	for (const entry of entries) {
+		const key = groupKey(entry);
+		const group = groups.get(key);
+		if (group === undefined) groups.set(key, [entry]);
+		else group.push(entry);
+	}
+	return [...groups.values()];
+}
+
+/**
+ * Returns a key that is equal for the changes that belong in one group. A change that cannot be grouped gets its own
+ * ID.
+ */
+function groupKey(entry: TimelineEntry): string {
+	const {
+		ID: id,
+		Kind: kind,
+		Time: time,
+		ServiceName: service,
+		CheckName: check,
+		Before: before,
+		After: after,
+	} = entry;
+
+	const isGroupable = kind === "check" || kind === "service" || kind === "node";
+	// An entry with `Changes` already summarizes several changes.
+	if (!isGroupable || entry.Changes !== undefined) return id;
+
+	// Checks must have the same old and new status. Instances and nodes only need to be all added, all removed or all
+	// updated.
+	const change = kind === "check" ? [before, after] : [before === undefined, after === undefined];
+	return JSON.stringify([kind, Math.floor(Date.parse(time) / minuteMs), service ?? check, ...change]);
+}

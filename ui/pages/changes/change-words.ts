@@ -1,0 +1,66 @@
+import { isMaintenanceCheck, type TimelineEntry } from "../../../lib/api/index.ts";
+import { lostServers } from "../../api/situation.ts";
+import { checkName } from "../../components/checks.tsx";
+import { formatTime } from "../../components/time.tsx";
+import { isCausedByLoss } from "../../situation.ts";
+import { pluralize } from "../../words.ts";
+import type { Group } from "./change-list.ts";
+
+const statusLabels: Readonly<Record<string, string>> = { passing: "Healthy", warning: "Warning", critical: "Down" };
+
+const statusLabel = (status: TimelineEntry["After"]) => statusLabels[status ?? ""] ?? status;
+
+const isCausedByLostServer = (entry: TimelineEntry) =>
+	lostServers.value.some((server) => isCausedByLoss(server, entry));
+
+/** Describes what happened, without revealing key values: `Healthy → down`, `Maintenance started`, `Created`. */
+export function describeChange(group: Group): string {
+	const [entry] = group;
+	const {
+		Kind: kind,
+		CheckID: check = "",
+		CheckName: name = "",
+		Before: before,
+		After: after,
+		Changes: changes,
+	} = entry;
+	const [isNew, isRemoved] = [before === undefined, after === undefined];
+
+	// An entry with a first time summarizes many changes to a flapping object.
+	if (entry.FirstTime !== undefined) {
+		const currentState = isRemoved
+			? ", now gone"
+			: kind === "check"
+				? `, now ${statusLabel(after)?.toLowerCase()}`
+				: "";
+		return `Changed ${changes} times since ${formatTime(entry.FirstTime)}${currentState}`;
+	}
+
+	switch (kind) {
+		case "key": {
+			const verb = isRemoved ? "Deleted" : isNew ? "Created" : "Changed";
+			return changes === undefined ? verb : `${verb} ${pluralize(changes, "key")}`;
+		}
+		case "lock":
+			return isRemoved ? "Released" : "Acquired";
+		case "session":
+			return isRemoved ? `Session ${before} ended` : `Session ${after} began`;
+		case "leader":
+			return isNew ? "Became the leader" : `Became the leader after ${before}`;
+		case "check": {
+			if (isMaintenanceCheck(check)) return isRemoved ? "Maintenance ended" : "Maintenance started";
+			const title = `Check “${checkName({ CheckID: check, Name: name })}”`;
+			if (isRemoved) return `${title} removed`;
+
+			const prefix = isNew ? `${title} added:` : `${statusLabel(before)} →`;
+			return `${prefix} ${statusLabel(after)?.toLowerCase()}`;
+		}
+		case "service":
+		case "node":
+			if (isRemoved && isCausedByLostServer(entry))
+				return kind === "node" ? "Stopped responding and was removed" : `Lost with ${entry.Node}`;
+			if (isRemoved) return kind === "node" ? "Left the catalog" : "Deregistered";
+			if (!isNew) return group.length === 1 ? `${before} → ${after}` : "Registration updated";
+			return group.length === 1 ? `Registered at ${after}` : "Registered";
+	}
+}

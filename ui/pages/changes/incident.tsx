@@ -1,0 +1,70 @@
+import type { TimelineEntry } from "../../../lib/api/index.ts";
+import { describeDuration } from "../../../lib/api/verdict/duration.ts";
+import { type IncidentEvent, parseIncidentKey, parseIncidentNote } from "../../../lib/routes/incidents.ts";
+import { StateText } from "../../components/state.tsx";
+import { Name } from "../../components/table.tsx";
+import { formatExactTime, formatTime } from "../../components/time.tsx";
+import { linkTo } from "../../router.ts";
+
+export interface IncidentChange extends IncidentEvent {
+	readonly Address: string;
+	readonly Project?: string;
+}
+
+/**
+ * Returns the incident that a timeline entry records, or undefined if it records none. An incident is a period in which
+ * a route is down or has an ejected instance. The entry's key identifies the route, and its note describes the start,
+ * change or end of the incident.
+ */
+export function parseIncident({ Key = "", Note = "" }: TimelineEntry): IncidentChange | undefined {
+	const route = parseIncidentKey(Key);
+	const event = route && parseIncidentNote(Note);
+	return route && event && { ...route, ...event };
+}
+
+/**
+ * Returns the state to show. An incident that ended because its route was removed has not recovered, so it gets `none`.
+ */
+function incidentState({ State, End }: IncidentChange) {
+	if (End !== undefined) return End.Kind === "ended" ? "passing" : "none";
+	return State === "down" ? "critical" : "warning";
+}
+
+function describeIncident({ State, Since, End }: IncidentChange): string {
+	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"} since ${formatTime(Since)}`;
+
+	const duration = describeDuration(Date.parse(End.Time) - Date.parse(Since));
+	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${formatTime(End.Time)}, was ${State} for ${duration}`;
+}
+
+export function IncidentRoute({ incident }: { readonly incident: IncidentChange }) {
+	const { Address, Project = "-" } = incident;
+	const href = `${linkTo("routes")}?filter=${encodeURIComponent(Address)}`;
+	// `-` stands for a route that belongs to no project.
+	const kind = Project === "-" ? "route" : `route in ${Project}`;
+	return <Name state={incidentState(incident)} text={Address} kind={kind} href={href} />;
+}
+
+export function IncidentSummary({ incident }: { readonly incident: IncidentChange }) {
+	return (
+		<>
+			<StateText state={incidentState(incident)} text={describeIncident(incident)} />
+			{incident.End === undefined && (
+				<span class="why" title={incident.Text}>
+					<b>{incident.Text}</b>
+				</span>
+			)}
+		</>
+	);
+}
+
+export function IncidentDetails({ incident: { Since, End, Text } }: { readonly incident: IncidentChange }) {
+	return (
+		<>
+			<p>
+				From {formatExactTime(Since)} {End && `until ${formatExactTime(End.Time)}`}
+			</p>
+			<pre>{Text}</pre>
+		</>
+	);
+}

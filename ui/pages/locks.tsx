@@ -1,0 +1,195 @@
+import { useSignal } from "@preact/signals";
+import type { SessionLocks } from "../../lib/api/index.ts";
+import { useLive } from "../api/live.ts";
+import { readLocks, releaseLock, restoreLock } from "../api/locks.ts";
+import { denialFor } from "../api/permissions.ts";
+import { isAnonymous } from "../api/token.ts";
+import { confirmAction } from "../components/action.tsx";
+import { Button } from "../components/button.tsx";
+import { SearchField } from "../components/choices.tsx";
+import { Command } from "../components/copy.tsx";
+import { DestroySession, sessionTitle } from "../components/destroy-session.tsx";
+import { matchesFilter, NoMatches } from "../components/filter.tsx";
+import { notify } from "../components/notices.tsx";
+import { Loaded, Section, Title } from "../components/page.tsx";
+import { type Column, Name, Table } from "../components/table.tsx";
+import { formatTime, Time } from "../components/time.tsx";
+import { UsedBy } from "../components/used-by.tsx";
+import { getParameter, linkTo } from "../router.ts";
+import { linkToKey } from "./keys/link.ts";
+
+/** If there are at most this many locks, their rows start expanded. */
+const expandedMax = 3;
+const exampleCommand = "disco lock locks/deploy ./deploy.sh";
+
+/** Shows who holds each lock, and since when. */
+export function LocksPage() {
+	const live = useLive(readLocks).value;
+	return (
+		<>
+			<Title text="Locks" about="A lock is held until it is released or its session ends.">
+				<SearchField label="Filter by key, session or node" />
+			</Title>
+			<Loaded live={live}>{(sessions) => <Sessions sessions={sessions} isPartial={live.isPartial} />}</Loaded>
+		</>
+	);
+}
+
+/** Shows the locks that match the filter, followed by the matching sessions that hold no lock. */
+function Sessions({
+	sessions,
+	isPartial,
+}: {
+	readonly sessions: readonly SessionLocks[];
+	readonly isPartial: boolean;
+}) {
+	const locks = sessions
+		.flatMap((session) => session.Keys.map((name) => ({ name, session })))
+		.filter(({ name, session }) => matchesFilter(name, session.Name, session.Node, session.ID))
+		.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+	const idle = sessions.filter(
+		(session) => session.Keys.length === 0 && matchesFilter(session.Name, session.Node, session.ID),
+	);
+
+	const isFiltered = getParameter("filter") !== "";
+	if (isFiltered && locks.length + idle.length === 0) return <NoMatches />;
+
+	return (
+		<>
+			{locks.length > 0 && <Locks locks={locks} />}
+			{locks.length === 0 && !isFiltered && !isPartial && !isAnonymous() && (
+				<p class="empty">
+					No locks are held. This command holds one while a program runs: <Command text={exampleCommand} />
+				</p>
+			)}
+			{idle.length > 0 && <IdleSessions sessions={idle} />}
+		</>
+	);
+}
+
+interface Lock {
+	readonly name: string;
+	readonly session: SessionLocks;
+}
+
+const lockKey = ({ name, session }: Lock) => `${session.ID} ${name}`;
+
+const timeColumns: readonly Column<Pick<Lock, "session">>[] = [
+	{ label: "Expires", width: 132, class: "quiet", cell: ({ session }) => describeExpiry(session) },
+	{ label: "Since", width: 80, class: "beside end", cell: ({ session }) => <Time at={session.CreatedAt} isAge /> },
+];
+
+/** The table of locks. Expanding a row shows who is waiting for the lock. */
+function Locks({ locks }: { readonly locks: readonly Lock[] }) {
+	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= expandedMax ? locks.map(lockKey) : []));
+	return (
+		<Table<Lock>
+			label="Locks"
+			rows={locks}
+			rowKey={lockKey}
+			rowName={({ name }) => name}
+			open={open}
+			details={(lock) => <LockDetails {...lock} />}
+			columns={[
+				{ label: "Key", width: "30%", cell: ({ name }) => <Name icon="locks" text={name} /> },
+				{ label: "Held by", class: "below", cell: ({ session }) => <Holder session={session} /> },
+				...timeColumns,
+				{ label: "Actions", head: "", width: 104, class: "after end", cell: (lock) => <ReleaseButton {...lock} /> },
+			]}
+		/>
+	);
+}
+
+function ReleaseButton({ name, session }: Lock) {
+	const denial = denialFor({ Resource: "key", Access: "write", Segment: name }).value;
+	return (
+		<Button
+			isSmall
+			denial={denial}
+			shortcut="r"
+			label={`Release ${name}`}
+			onClick={() => confirmRelease(name, session)}
+		>
+			Release…
+		</Button>
+	);
+}
+
+/** The details of a lock: the programs that watch its key, and the actions for the key and the session. */
+function LockDetails({ name, session }: Lock) {
+	return (
+		<div class="check">
+			<UsedBy of={{ key: name }} />
+			<div class="actions">
+				<p>Programs waiting for the lock watch its key. The holder usually does too.</p>
+				<a class="button small" href={linkToKey(name)}>
+					Show the key
+				</a>
+				<DestroySession session={session} />
+			</div>
+		</div>
+	);
+}
+
+function Holder({ session: { Name: name, ID: id, Node: node } }: { readonly session: SessionLocks }) {
+	return (
+		<span class="why" title={`${name} ${id}`}>
+			<b>{name || `Session ${id.slice(0, 8)}`}</b> on <a href={linkTo("nodes", node)}>{node}</a>
+		</span>
+	);
+}
+
+/**
+ * Describes when a session expires: as a countdown if that is less than five minutes away, and otherwise as a time of
+ * day.
+ */
+function describeExpiry({ ExpiresAt: expires }: SessionLocks): string {
+	if (expires === "") return "Never";
+	const seconds = Math.max(0, Math.round((Date.parse(expires) - Date.now()) / 1_000));
+	return seconds < 300 ? `In ${seconds} s` : `At ${formatTime(expires)}`;
+}
+
+/**
+ * Lists the sessions that hold no lock. Their programs may be waiting for one, or may use the session only to show that
+ * they are alive.
+ */
+function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[] }) {
+	return (
+		<Section title="Sessions without a lock">
+			<Table<Pick<Lock, "session">>
+				label="Sessions"
+				rows={sessions.map((session) => ({ session }))}
+				rowKey={({ session }) => session.ID}
+				columns={[
+					{ label: "Session", cell: ({ session }) => <Holder session={session} /> },
+					...timeColumns,
+					{
+						label: "Actions",
+						head: "",
+						width: 148,
+						class: "after end",
+						cell: ({ session }) => <DestroySession session={session} />,
+					},
+				]}
+			/>
+		</Section>
+	);
+}
+
+function confirmRelease(name: string, session: SessionLocks): void {
+	const { ID: id, Node: node } = session;
+	confirmAction({
+		title: `Release ${name}`,
+		effect: (
+			<p>
+				Takes the lock away from {sessionTitle(session)} on {node}. Others can acquire it immediately. The current
+				holder may keep running without noticing.
+			</p>
+		),
+		verb: "Release",
+		run: async () => {
+			await releaseLock(name, id);
+			notify(`${name} is free.`, () => restoreLock(name, id));
+		},
+	});
+}

@@ -1,0 +1,42 @@
+import type { BriefNodeSummary } from "../../../lib/api/index.ts";
+import type { State } from "../../health.ts";
+import type { LostServerInfo } from "../../situation.ts";
+
+export interface NodeState {
+	readonly name: string;
+	readonly address: string;
+	readonly state: State;
+	readonly reason: string;
+	readonly changedAt: number | undefined;
+	/** Whether the node is a server that has stopped responding. */
+	readonly isLost: boolean;
+	/** Undefined for a lost server that has left the catalog. */
+	readonly summary?: BriefNodeSummary;
+}
+
+/** Returns the state of each node in the catalog, followed by the lost servers that are no longer in the catalog. */
+export function buildNodeStates(
+	summaries: readonly BriefNodeSummary[],
+	lost: readonly LostServerInfo[],
+): readonly NodeState[] {
+	const present = summaries.map((summary): NodeState => {
+		const { Node: name, Address: address, Status: state, Reason: reason, ChangedAt: changed } = summary;
+		const changedAt = changed === undefined ? undefined : Date.parse(changed);
+		return { name, address, state, reason, changedAt, summary, isLost: lost.some((server) => server.name === name) };
+	});
+
+	const removed = lost
+		.filter((server) => !present.some(({ name }) => name === server.name))
+		.map(
+			({ name, address, sinceMs }): NodeState => ({
+				name,
+				address: address.replace(/:\d+$/, ""),
+				state: "critical",
+				reason: "Stopped responding",
+				changedAt: sinceMs,
+				isLost: true,
+			}),
+		);
+
+	return [...present, ...removed];
+}

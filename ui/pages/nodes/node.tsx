@@ -1,0 +1,203 @@
+import { useRef } from "preact/hooks";
+import { severity } from "../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import { type BriefNode, useFullChecks, useNode } from "../../api/catalog.ts";
+import { describeVersion, isServer, useMembers } from "../../api/members.ts";
+import { lostServers } from "../../api/situation.ts";
+import { type Check, checkName, Outputs, worstFirst, worstReason } from "../../components/checks.tsx";
+import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
+import { NodeActions } from "../../components/node-actions.tsx";
+import { Loaded, Section, Title } from "../../components/page.tsx";
+import { Badge, Reason, stateLabels } from "../../components/state.tsx";
+import { Name, Table } from "../../components/table.tsx";
+import { JsonButton } from "../../components/text-dialog.tsx";
+import { formatTime } from "../../components/time.tsx";
+import {
+	Bars,
+	CurrentState,
+	Legend,
+	spansForChecks,
+	TimeAxis,
+	TimeChoice,
+	useTimelineHistory,
+} from "../../components/timeline-bars.tsx";
+import { UsedBy } from "../../components/used-by.tsx";
+import { stateOfCheck, stateOfInstance, stateOfNode } from "../../health.ts";
+import { linkTo } from "../../router.ts";
+import { serversService } from "../../situation.ts";
+import { LostServerCard } from "../cluster/lost-servers.tsx";
+import { DashboardLink } from "../dashboard-link.tsx";
+import { useRoundTrips } from "./round-trips.ts";
+import { Sessions } from "./sessions.tsx";
+
+/** Shows what runs on a node, and whether it is reachable. */
+export function NodePage({ name }: { readonly name: string }) {
+	const live = useNode(name).value;
+	const { value: node } = live;
+
+	// Remember the node, so that its last state can be shown if it leaves the catalog. The node is undefined while it is
+	// loading, and null if it does not exist. The spread comes last, so that `removedAt` keeps its first value.
+	const lastSeen = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
+	if (node) lastSeen.current = { node };
+	else if (node === null && lastSeen.current !== undefined)
+		lastSeen.current = { removedAt: new Date(), ...lastSeen.current };
+	const { node: shown, removedAt } = lastSeen.current ?? {};
+
+	const lostServer = lostServers.value.find((each) => each.name === name);
+	const badge = lostServer ? (
+		<Badge state="critical" text="Lost" />
+	) : (
+		node && <Badge state={stateOfNode(selectChecks(node, ""))} />
+	);
+
+	return (
+		<>
+			<Title text={name} before={<a href={linkTo("nodes")}>Nodes</a>} badge={badge}>
+				{shown && <JsonButton name={name} value={{ ...shown, Services: undefined, Checks: selectChecks(shown, "") }} />}
+				{shown && <DashboardLink kind="node" Node={{ Name: name, Meta: shown.Meta }} />}
+				{node && <NodeActions node={node} />}
+			</Title>
+			{lostServer && <LostServerCard server={lostServer} />}
+			<Loaded live={live}>
+				{() => (
+					<>
+						{removedAt !== undefined && (
+							<p class="notice">This node left the catalog at {formatTime(removedAt)}. This is its last known state.</p>
+						)}
+						{shown ? (
+							<Details node={shown} />
+						) : (
+							!lostServer && <p class="empty">This node does not exist. It will appear here when it joins.</p>
+						)}
+					</>
+				)}
+			</Loaded>
+		</>
+	);
+}
+
+function Details({ node }: { readonly node: BriefNode }) {
+	const { Node: name } = node;
+	useTimelineHistory("node", name, node.Checks);
+	const checks = worstFirst(useFullChecks(name, "", selectChecks(node, "")));
+	const member = useMembers(name)?.get(name);
+	// Hide `consul-version`, because disco's agents set it to the Consul API version that they implement, which could be
+	// mistaken for their own version.
+	const meta = metaPairs(node.Meta).filter((pair) => !pair.startsWith("consul-version="));
+
+	return (
+		<>
+			<Facts
+				facts={{
+					Address: <code>{node.Address}</code>,
+					Role: member && (isServer(member) ? "Server" : "Client"),
+					Version: describeVersion(member),
+					"Round trip": useRoundTrips(name),
+					Metadata: renderTags(meta, linkTo("nodes")),
+				}}
+			/>
+			<Section title="Checks" actions={<TimeChoice />}>
+				{checks.length === 0 ? (
+					<p class="empty">This node has no checks of its own.</p>
+				) : (
+					<Checks node={name} checks={checks} />
+				)}
+			</Section>
+			<Section title="Instances">
+				<Instances node={node} />
+			</Section>
+			<Section title="Used by">
+				<UsedBy of={{ node: name }} />
+			</Section>
+			<Sessions node={name} />
+		</>
+	);
+}
+
+const historyColumn = { label: "History", head: <TimeAxis />, width: 253, class: "beside" };
+
+function Checks({ node, checks }: { readonly node: string; readonly checks: readonly Check[] }) {
+	const checkSpans = (check: Check) =>
+		spansForChecks([check], ({ Node, CheckID }) => Node === node && CheckID === check.CheckID);
+
+	return (
+		<Table
+			label="Checks"
+			class="compact"
+			rows={checks}
+			rowKey={({ CheckID: id }) => id}
+			rowName={checkName}
+			details={(check) => (
+				<div class="check">
+					<Outputs checks={[check]} />
+				</div>
+			)}
+			columns={[
+				{ label: "Check", width: 340, cell: (check) => <Name text={checkName(check)} state={stateOfCheck(check)} /> },
+				{ ...historyColumn, cell: (check) => <Bars spans={checkSpans(check)} /> },
+				{
+					label: "State",
+					class: "below apart quiet",
+					cell: (check) => <CurrentState state={stateOfCheck(check)} checks={[check]} spans={checkSpans(check)} />,
+				},
+			]}
+		>
+			<Legend />
+		</Table>
+	);
+}
+
+function Instances({ node }: { readonly node: BriefNode }) {
+	const { Node: name } = node;
+	const rows = node.Services.filter(({ Service }) => Service !== serversService)
+		.map((service) => {
+			const checks = selectChecks(node, "", service.ID);
+			return { ...service, checks, state: stateOfInstance(checks) };
+		})
+		.sort((a, b) => severity[a.state] - severity[b.state]);
+	if (rows.length === 0) return <p class="empty">No services run on this node.</p>;
+
+	return (
+		<Table
+			label={`Instances on ${name}`}
+			class="compact"
+			rows={rows}
+			rowKey={({ ID }) => ID}
+			columns={[
+				{
+					label: "Instance",
+					width: 170,
+					cell: ({ ID, Service, state }) => (
+						<Name
+							text={shortInstanceName({ ID, Node: name })}
+							state={state}
+							href={linkTo("services", [Service, "instances", name, ID])}
+						/>
+					),
+				},
+				{ label: "Service", width: 110, cell: ({ Service }) => <a href={linkTo("services", Service)}>{Service}</a> },
+				{ label: "Port", width: 60, class: "quiet", cell: ({ Port }) => <code>{Port || ""}</code> },
+				{
+					...historyColumn,
+					// Changes to the node itself have no service ID. The default includes them, because they affect every
+					// instance.
+					cell: ({ ID, checks }) => <Bars spans={spansForChecks(checks, ({ ServiceID = ID }) => ServiceID === ID)} />,
+				},
+				{
+					label: "State",
+					class: "below apart quiet",
+					cell: ({ state, checks }) =>
+						worstReason(checks) === "" ? stateLabels[state] : <Reason state={state} text={worstReason(checks)} />,
+				},
+			]}
+		/>
+	);
+}
+
+/**
+ * Returns the checks of the instances with these IDs. An empty ID selects the node's own checks, which affect all its
+ * instances.
+ */
+function selectChecks({ Checks: checks }: BriefNode, ...serviceIds: readonly string[]) {
+	return checks.filter(({ ServiceID: id }) => serviceIds.includes(id));
+}

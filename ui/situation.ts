@@ -1,0 +1,185 @@
+import type {
+	AutopilotState,
+	BriefServiceSummary,
+	HealthCounts,
+	MergedRoute,
+	Problem,
+	TimelineEntry,
+} from "../lib/api/index.ts";
+import { unknownCodes } from "../lib/api/problems.ts";
+import { describeCounts, type State, stateOfCounts } from "./health.ts";
+
+// Derives the states of servers, services and routes from the agent's responses. All pages use these states, so that
+// the navigation and the lists agree. The overall status is not derived here, because the agent computes it.
+
+/**
+ * Every server is an instance of this service, which is how Consul's tools find servers. The UI hides it and shows the
+ * servers instead.
+ */
+export const serversService = "consul";
+
+/** A server that stopped responding, whether or not autopilot has removed it yet. */
+export interface LostServerInfo {
+	readonly name: string;
+	readonly address: string;
+	readonly sinceMs: number;
+	/**
+	 * The names of the services, and the number of instances, that were removed from the catalog with the server. Both
+	 * are empty until autopilot removes the server, because until then its instances are still in the catalog, with
+	 * failing checks.
+	 */
+	readonly services: readonly string[];
+	readonly instances: number;
+}
+
+/** Returns the servers that autopilot has removed after a failure, followed by the failed ones that it still lists. */
+export function findLostServers(state: AutopilotState | undefined): readonly LostServerInfo[] {
+	const removed = (state?.LostServers ?? []).map(({ Name, Address, Removed, Services, Instances }) => ({
+		name: Name,
+		address: Address,
+		sinceMs: Date.parse(Removed),
+		services: Services,
+		instances: Instances,
+	}));
+
+	const failed = Object.values(state?.Servers ?? {})
+		.filter(({ NodeStatus, Name }) => NodeStatus === "failed" && !removed.some(({ name }) => name === Name))
+		.map(({ Name, Address, StableSince }) => ({
+			name: Name,
+			address: Address,
+			sinceMs: Date.parse(StableSince),
+			services: [],
+			instances: 0,
+		}));
+
+	return [...removed, ...failed];
+}
+
+/**
+ * The maximum time between the removal of a server's node from the catalog and the record of its loss. These are
+ * separate writes, and a leader election in between can delay the second one.
+ */
+const removalWindowMs = 5 * 60_000;
+
+/**
+ * Returns whether a timeline entry is the removal of the lost server's node, or of an instance or check on that node.
+ */
+export function isCausedByLoss({ name, sinceMs }: LostServerInfo, { Node, After, Time }: TimelineEntry): boolean {
+	return Node === name && After === undefined && Math.abs(Date.parse(Time) - sinceMs) < removalWindowMs;
+}
+
+export interface ServiceState {
+	readonly name: string;
+	readonly state: State;
+	/** A summary of the instances: `5 of 8 healthy`. */
+	readonly health: string;
+	/** The reason why the service is not healthy, or an empty string. */
+	readonly reason: string;
+	readonly changedAt: number | undefined;
+	/** Undefined if all instances were lost with a server. */
+	readonly summary: BriefServiceSummary | undefined;
+}
+
+/** Returns all services, including those that were lost with a server. */
+export function buildServiceStates(
+	summaries: readonly BriefServiceSummary[],
+	lost: readonly LostServerInfo[],
+): readonly ServiceState[] {
+	const lostServerByService = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
+
+	const present = summaries.map((summary): ServiceState => {
+		const { Name: name, Reason: reason, ChangedAt: changed } = summary;
+		const counts = toHealthCounts(summary);
+		const server = lostServerByService.get(name);
+		// The services that are still in the map after this loop have no instances left.
+		lostServerByService.delete(name);
+
+		return {
+			name,
+			summary,
+			state: stateOfCounts(counts, server !== undefined),
+			health: server !== undefined && reason === "" ? `Only ${summary.InstanceCount} left` : describeCounts(counts),
+			reason: reason || (server === undefined ? "" : `Instances lost with ${server.name}`),
+			changedAt: changed === undefined ? undefined : Date.parse(changed),
+		};
+	});
+
+	const fullyLost = [...lostServerByService].map(
+		([name, server]): ServiceState => ({
+			name,
+			summary: undefined,
+			state: "critical",
+			health: "No instance",
+			reason: `Lost with ${server.name}, which ran all its instances`,
+			changedAt: server.sinceMs,
+		}),
+	);
+
+	return [...present, ...fullyLost].filter(({ name }) => name !== serversService);
+}
+
+function toHealthCounts(service: BriefServiceSummary): HealthCounts {
+	return {
+		critical: service.InstancesCritical,
+		warning: service.InstancesWarning,
+		passing: service.InstancesPassing,
+		maintenance: service.InstancesMaintenance,
+		none: service.InstancesUnchecked,
+	};
+}
+
+export interface RouteState {
+	readonly name: string;
+	readonly state: State;
+	readonly reason: string;
+	/** Whether the route fails only because the checks of its service fail. */
+	readonly followsService: boolean;
+	readonly route: MergedRoute;
+}
+
+/**
+ * Maps the route states that balancers report to the UI's states. `refused` means that the route's definition was
+ * rejected.
+ */
+export const routeStates: Readonly<Record<MergedRoute["State"], State>> = {
+	down: "critical",
+	refused: "critical",
+	degraded: "warning",
+	ok: "passing",
+};
+
+/**
+ * Returns the state of each route. If a route fails because of its service's checks, the service's reason is used,
+ * because it includes the check's output. A balancer reports only the name of the check.
+ */
+export function buildRouteStates(
+	routes: readonly MergedRoute[],
+	services: readonly ServiceState[],
+): readonly RouteState[] {
+	const reasons = new Map(services.filter(({ reason }) => reason !== "").map(({ name, reason }) => [name, reason]));
+
+	return routes.map((route) => {
+		const [problem = ""] = route.Problems;
+		const isCausedByService = route.Cause === "check-failing" || route.Cause === "no-instance";
+		const serviceReason = isCausedByService ? reasons.get(route.Service) : undefined;
+
+		return {
+			route,
+			name: route.Address || "No address",
+			state: routeStates[route.State],
+			reason: serviceReason ?? problem,
+			followsService: serviceReason !== undefined,
+		};
+	});
+}
+
+/** Returns the state in which a problem is shown. A problem that only says that something is unknown gets `none`. */
+export function stateOfProblem({ Code, Severity }: Problem): State {
+	if (Severity === "failure") return "critical";
+	if (Code === "maintenance" || Code === "service-maintenance") return "maintenance";
+	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
+}
+
+export function countInState(rows: readonly { readonly state: State }[], targetState: State): number {
+	return rows.reduce((sum, { state }) => sum + Number(state === targetState), 0);
+}
