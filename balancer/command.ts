@@ -12,6 +12,7 @@ import {
 	routeSettings,
 	routesConfig,
 } from "../template/config/index.ts";
+import type { CommandDependencies } from "../template/program/balancer-plugin.ts";
 import { builtIns, builtInTemplate } from "./proxy/built-in.ts";
 import { RouteFiles } from "./proxy/files.ts";
 
@@ -76,20 +77,13 @@ The options of disco-template, such as -consul-addr and -http, also work.
 Credentials can only be set in variables, such as CF_DNS_API_TOKEN, or DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC.
 `;
 
-interface Dependencies {
-	readonly variables: Readonly<Record<string, string | undefined>>;
-	readonly print: (text: string) => void;
-	/** Runs disco-template with these arguments. */
-	readonly render: (args: readonly string[]) => Promise<number>;
-}
-
 /**
  * Implements `disco-template balancer`: writes the built-in template and a configuration for it, then runs them like
  * any other template.
  */
 export async function balancerCommand(
 	args: readonly string[],
-	{ variables, print, render }: Dependencies,
+	{ variables, print, render }: CommandDependencies,
 ): Promise<number> {
 	const {
 		values: commandLineValues,
@@ -164,7 +158,7 @@ function rejectExistingFiles(paths: readonly string[]): void {
  * Converts environment variables to flags, such as `DISCO_ACME_EMAIL` to `-acme-email`. `-eject` cannot be set this
  * way.
  */
-function flagsFromVariables(variables: Dependencies["variables"]): readonly string[] {
+function flagsFromVariables(variables: CommandDependencies["variables"]): readonly string[] {
 	return Object.keys(balancerFlags).flatMap((name) => {
 		const prefix = ambiguousFlags.has(name) ? "DISCO_BALANCER_" : "DISCO_";
 		const value = variables[`${prefix}${name.toUpperCase().replaceAll("-", "_")}`]?.trim();

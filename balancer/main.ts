@@ -4,8 +4,9 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { readEdgeStart } from "../lib/process/edge-start.ts";
 import type { RoutesConfig, TemplateConfig } from "../template/config/index.ts";
 import type { FunctionContext } from "../template/functions/index.ts";
+import type { ProxyProcess, SessionBalancer, UnitMember } from "../template/program/balancer-plugin.ts";
 import type { BalancerStatus } from "../template/report/status.ts";
-import type { RunnerTemplate, Template } from "../template/runner/index.ts";
+import type { RunnerTemplate } from "../template/runner/index.ts";
 import { BanKeeper } from "./bans/ban-keeper.ts";
 import type { BalancerDependencies, ComponentDependencies } from "./dependencies.ts";
 import { EdgeParent } from "./edge-parent.ts";
@@ -13,7 +14,7 @@ import { Inputs } from "./inputs.ts";
 import { releaseRemovedPrimaries } from "./inside/removed-primaries.ts";
 import { PasswordService } from "./passwords/password-service.ts";
 import { nodeProxyDependencies } from "./proxy/dependencies.ts";
-import { type DesiredState, ManagedProxy, type ProxyProcess } from "./proxy/managed-proxy.ts";
+import { type DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
 import { templateFunctions } from "./proxy/template-functions.ts";
 import { Reconciler } from "./reconcile.ts";
 import type { RecordKeeper } from "./records/keeper.ts";
@@ -24,18 +25,12 @@ import { RequestLog } from "./requests/request-log.ts";
 import { type SideJob, SideJobs } from "./side-jobs.ts";
 import { buildBalancerStatus } from "./status.ts";
 
-/** A template with its configuration. A unit is a group of members that are rendered together. */
-interface UnitMember {
-	readonly template: Template;
-	readonly config: TemplateConfig;
-}
-
 /**
  * Runs the load balancer that a `routes` block configures. `Inputs` watches the catalog and compiles it into a desired
  * state, and `Reconciler` applies that state to the proxy (HAProxy or nginx). Work that routing does not depend on,
  * such as ordering certificates, runs in side jobs that are restarted if they fail.
  */
-export class Balancer {
+export class Balancer implements SessionBalancer {
 	readonly #config: RoutesConfig;
 	readonly #dependencies: ComponentDependencies;
 	readonly #closing = new AbortController();

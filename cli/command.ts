@@ -2,26 +2,14 @@ import { unknownCommandText } from "../lib/api/matched-texts.ts";
 import { hidePasswords } from "../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
+import type { CommandIo } from "../lib/terminal/command-io.ts";
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
 import { messageWithAdvice } from "./output/error-advice.ts";
 import { suggestCommand } from "./output/suggest-command.ts";
 import { outputWidth, wrapText } from "./output/wrap.ts";
 
-/** The streams and environment that a command uses. They are injected, so that tests can replace them. */
-export interface CommandIo {
-	readonly stdout: (text: string | Uint8Array) => void;
-	readonly stderr: (text: string) => void;
-	/** Returns everything on standard input. Fails with `STDIN_TOO_LARGE` above the limit (default: 64 MiB). */
-	readonly stdin: (maxBytes?: number) => Promise<Buffer>;
-	readonly env: Readonly<Record<string, string | undefined>>;
-	/** Width of the terminal, or undefined if standard output is not a terminal. */
-	readonly columns?: number | undefined;
-	/** Height of the terminal. */
-	readonly rows?: number | undefined;
-	/** How long a command waits for the agent to open its port (default: 0). */
-	readonly startWaitMs?: number;
-}
+export type { CommandIo };
 
 /**
  * A command, or a group of commands such as `kv`. Its code is loaded only when it runs, so that short commands do not

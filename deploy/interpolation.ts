@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import type { CommandIo } from "../cli/command.ts";
+import type { CommandIo } from "../lib/terminal/command-io.ts";
 import { readAssignments } from "../registrator/sources/compose/env-file.ts";
 import { isSecretName } from "./redactor.ts";
 

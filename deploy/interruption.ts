@@ -1,9 +1,9 @@
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { isatty } from "node:tty";
-import type { CommandIo } from "../cli/command.ts";
 import { errorCode } from "../lib/errors.ts";
 import { isUnderNohup } from "../lib/process/nohup.ts";
+import type { CommandIo } from "../lib/terminal/command-io.ts";
 import { deployError } from "./errors.ts";
 
 /**

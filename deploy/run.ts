@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
-import type { CommandIo } from "../cli/command.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/index.ts";
+import type { CommandIo } from "../lib/terminal/command-io.ts";
 import type { DeployAgent } from "./adapters/agent.ts";
 import { Compose } from "./adapters/compose.ts";
 import { DockerCli } from "./adapters/docker-cli.ts";

@@ -5,8 +5,10 @@
  *
  * With --check, it only fails if the document is not up to date (npm run lint).
  */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { balancerCommand } from "../balancer/command.ts";
+import { templateFunctions } from "../balancer/proxy/template-functions.ts";
 import { runCommandLine } from "../cli/command-line.ts";
 import { routes } from "../cli/commands/routes.ts";
 import { clientFlags } from "../cli/input/connection-flags.ts";
@@ -245,7 +247,7 @@ const sections = [
 		await captureOutput((print) => balancerCommand(["-h"], { variables: {}, print, render: unexpected })),
 	),
 	section("### disco-template status", await captureOutput((print) => statusCommand(["-h"], print))),
-	section("### disco-template test", await captureOutput((print) => testCommand(["-h"], print))),
+	section("### disco-template test", await captureOutput((print) => testCommand(["-h"], print, templateFunctions))),
 	section("## disco-env", envHelp()),
 ];
 

@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { templateFunctions } from "../balancer/proxy/template-functions.ts";
 import { silentLogger } from "../lib/log/index.ts";
 import { functionNames } from "../template/functions/index.ts";
 import { builtins } from "../template/gotmpl/index.ts";
@@ -78,7 +79,7 @@ it("shows the results that the examples have, also with the other names of a fun
 			await loadTemplate(config, { environment: {}, nowMs: () => 0, log: silentLogger, compat: false });
 			continue;
 		}
-		const { failure, text } = await runCase({ ...sample, template: config });
+		const { failure, text } = await runCase({ ...sample, template: config }, templateFunctions);
 		expect.soft(failure ?? text?.replace(/\n$/, ""), template.contents).toBe(result);
 	}
 });

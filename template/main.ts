@@ -1,3 +1,4 @@
+import { balancerPlugin } from "../balancer/plugin.ts";
 import { becomeReaper } from "../lib/process/process-one.ts";
 import { runProgram } from "./program/program.ts";
 
@@ -8,4 +9,4 @@ if (process.argv[2]?.startsWith("-") === true) becomeReaper("disco-template", { 
 
 // When `runProgram` resolves, all work is done. Exit explicitly, because an idle keep-alive connection would keep the
 // process running.
-void runProgram(process.argv.slice(2)).then((code) => process.exit(code));
+void runProgram(process.argv.slice(2), balancerPlugin).then((code) => process.exit(code));

@@ -1,8 +1,8 @@
 import type { HaproxyClient } from "../../lib/haproxy/index.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { listeningFailure } from "../../lib/node/listening-failure.ts";
 import type { RoutesConfig } from "../../template/config/index.ts";
 import type { BalancerDependencies } from "../dependencies.ts";
-import { listeningFailure } from "../sources/listeners.ts";
 import { createConfigChecker } from "./file-check.ts";
 import { type ProxyFiles, RouteFiles } from "./files.ts";
 

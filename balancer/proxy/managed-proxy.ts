@@ -3,12 +3,14 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { configRejectedError } from "../../lib/haproxy/index.ts";
 import { routeAddressText } from "../../lib/routes/index.ts";
 import type { RoutesConfig } from "../../template/config/index.ts";
+import { type BoundPorts, parseBoundPorts } from "../../template/haproxy/index.ts";
+import type { ProxyProcess } from "../../template/program/balancer-plugin.ts";
 import type { RunnerTemplate, Template } from "../../template/runner/index.ts";
 import { builtIns, builtInTemplate } from "./built-in.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";
 import type { ProxyFiles } from "./files.ts";
-import { type BoundPorts, newPortProblem, parseBoundPorts } from "./new-ports.ts";
+import { newPortProblem } from "./new-ports.ts";
 import { PartialCheck, type PartialFailure, withRepair } from "./partial-check.ts";
 import { type Publication, RoutePublisher } from "./publisher.ts";
 
@@ -20,14 +22,6 @@ export interface DesiredState extends Publication {
 	readonly hasPorts: boolean;
 	/** The time at which the state changes even without new input. */
 	readonly expiresAtMs: number;
-}
-
-/** The process of HAProxy or nginx. */
-export interface ProxyProcess {
-	/** Returns whether the process has been started. */
-	started(): boolean;
-	/** Starts the process, or sends it the reload signal if files have changed. */
-	rendered(changed: boolean): Promise<DiscoError | undefined>;
 }
 
 /**

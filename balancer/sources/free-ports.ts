@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { isNotListening } from "../../lib/haproxy/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
-import { listeningFailure } from "./listeners.ts";
+import { listeningFailure } from "../../lib/node/listening-failure.ts";
 
 /** The running HAProxy, reached through its Runtime API socket in the data directory. */
 export interface RunningProxy {

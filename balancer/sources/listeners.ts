@@ -1,10 +1,7 @@
 import { execFile } from "node:child_process";
-import { createSocket } from "node:dgram";
-import { once } from "node:events";
-import { createServer } from "node:net";
 import type { ToolProblem } from "../../lib/api/index.ts";
-import { errorCode } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
+import { listeningFailure } from "../../lib/node/listening-failure.ts";
 import type { RoutesConfig } from "../../template/config/index.ts";
 
 /**
@@ -30,16 +27,6 @@ export async function findPortConflict(config: RoutesConfig): Promise<ToolProble
 		}
 	}
 	return undefined;
-}
-
-/** Opens a port briefly. Returns the error code if that fails. */
-export async function listeningFailure(host: string, port: number, isUdp = false): Promise<string | undefined> {
-	const server = isUdp
-		? createSocket(host.includes(":") ? { type: "udp6", ipv6Only: true } : { type: "udp4" }).bind(port, host)
-		: createServer((socket) => socket.destroy()).listen({ host, port, ipv6Only: true });
-	const failure = await once(server, "listening").then(() => undefined, errorCode);
-	server.close();
-	return failure;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { type Encodable, encodeJson } from "../../lib/json/index.ts";
 import type { FlagSpecs } from "../../lib/options/flags.ts";
+
+export { jsonText } from "../../lib/terminal/json-text.ts";
 
 /** The `-format` flag, shared by all commands that print lists. */
 export const formatFlags = {
@@ -12,9 +13,4 @@ export function wantsJson(format: string | undefined): boolean {
 	if (format === undefined || format === "pretty") return false;
 	if (format === "json") return true;
 	throw new DiscoError("FLAG_VALUE_INVALID", `option -format must be pretty or json (got "${format}")`);
-}
-
-/** Formats an API value as indented JSON, for `-format=json`. */
-export function jsonText(value: unknown): string {
-	return `${encodeJson(value as Encodable, true)}\n`;
 }

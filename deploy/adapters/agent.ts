@@ -155,7 +155,7 @@ export class DirectAgent {
 
 	async forgetRoute(route: StatusRoute): Promise<void> {
 		// That file loads the balancer, which most deployments do not need.
-		const { removeUnpinnedRoute } = await import("../../cli/commands/routes/owners.ts");
+		const { removeUnpinnedRoute } = await import("./owners.ts");
 		return removeUnpinnedRoute(this.#client, route);
 	}
 

@@ -1,8 +1,8 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { execa } from "execa";
-import type { CommandIo } from "../../cli/command.ts";
 import { errorCode } from "../../lib/errors.ts";
 import { signalGroup } from "../../lib/process/group.ts";
+import type { CommandIo } from "../../lib/terminal/command-io.ts";
 import { deployError } from "../errors.ts";
 import { withSharedSsh } from "./shared-ssh.ts";
 

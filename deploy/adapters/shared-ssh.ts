@@ -2,8 +2,8 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { CommandIo } from "../../cli/command.ts";
 import { errorCode } from "../../lib/errors.ts";
+import type { CommandIo } from "../../lib/terminal/command-io.ts";
 import { renderSshWrapper } from "./ssh-wrapper.ts";
 
 /**

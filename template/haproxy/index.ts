@@ -3,6 +3,7 @@
  * (docs/reference/load-balancing.md).
  */
 
+export { type BoundPorts, parseBoundPorts } from "./bound-ports.ts";
 export { RuntimeCertificates } from "./certificate-list.ts";
 export {
 	backendCountersCommand,

@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
-import type { PlannedReload } from "../haproxy/index.ts";
+import { type PlannedReload, parseBoundPorts } from "../haproxy/index.ts";
 
 const bindPattern = /^[ \t]*bind[ \t]+\S+/gm;
 /** Matches a `bind` that certainly opens no other TCP port than the one that `parseBoundPorts` finds in it. */
@@ -21,8 +21,7 @@ export async function findBlockedPort({
 	const knowsOwnPorts = loadedBinds.length > 0 && loadedBinds.every((bind) => plainBindPattern.test(bind));
 	if (!hasFailed && !(knowsOwnPorts && isLocalWithOneFile(pid))) return undefined;
 
-	const { parseBoundPorts } = await import("../../balancer/proxy/new-ports.ts");
-	const { listeningFailure } = await import("../../balancer/sources/listeners.ts");
+	const { listeningFailure } = await import("../../lib/node/listening-failure.ts");
 	const loaded = parseBoundPorts(loadedText);
 
 	for (const [port, { host }] of parseBoundPorts(text)) {

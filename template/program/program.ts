@@ -18,6 +18,7 @@ import {
 	parseCommandLine,
 	type RuntimeConfig,
 } from "../config/index.ts";
+import type { BalancerPlugin } from "./balancer-plugin.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { createProgramLog } from "./logging.ts";
 import { createSecrets } from "./process-secrets.ts";
@@ -29,19 +30,22 @@ async function versionLine(): Promise<string> {
 	return `disco-template v${(await import("../../lib/version.ts")).version}\n`;
 }
 
+type Command = (args: readonly string[], plugin: BalancerPlugin) => Promise<number>;
+
 /** The subcommands of disco-template. Most import their code lazily, so that a normal run starts faster. */
-const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly string[]) => Promise<number>>> = {
-	async balancer(args) {
-		const { balancerCommand } = await import("../../balancer/command.ts");
-		return balancerCommand(args, { variables: process.env, print, render });
-	},
-	plan: (args) => render(["-dry", "-diff", ...args]),
-	record: (args) =>
+const commands: Readonly<Record<(typeof commandNames)[number], Command>> = {
+	balancer: (args, plugin) =>
+		plugin.runCommand(args, { variables: process.env, print, render: (renderArgs) => render(renderArgs, plugin) }),
+	plan: (args, plugin) => render(["-dry", "-diff", ...args], plugin),
+	record: (args, plugin) =>
 		runWithConfig(["-once", "-dry", ...args], async (_commandLine, config, secrets) => {
 			const { record } = await import("./record-command.ts");
-			return record(config, secrets, print);
+			return record(config, secrets, plugin, print);
 		}),
-	test: async (args) => (await import("../spec/index.ts")).testCommand(args, print),
+	async test(args, plugin) {
+		const { testCommand } = await import("../spec/index.ts");
+		return testCommand(args, print, await plugin.loadRouteFunctions());
+	},
 	status: async (args) => (await import("../report/status-command.ts")).statusCommand(args, print),
 };
 
@@ -75,13 +79,13 @@ const balancerHeapFlag = isNode20 ? slowGrowthFlag : "--optimize-for-size";
 const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", "--no-parallel-scavenge", ...safeExitFlags];
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
-export async function runProgram(args: readonly string[]): Promise<number> {
+export async function runProgram(args: readonly string[], plugin: BalancerPlugin): Promise<number> {
 	const [commandName = "", ...commandArgs] = args;
 	const command = Object.hasOwn(commands, commandName) ? commands[commandName as keyof typeof commands] : undefined;
-	if (command === undefined) return render(args);
+	if (command === undefined) return render(args, plugin);
 
 	try {
-		return await command(commandArgs);
+		return await command(commandArgs, plugin);
 	} catch (error) {
 		process.stderr.write(`disco-template: ${errorMessage(error)}\n`);
 		return error instanceof DiscoError && error.code.startsWith("FLAG_") ? exitCodes.usage : exitCodes.failed;
@@ -93,8 +97,8 @@ function print(text: string): void {
 }
 
 /** Renders templates. This is what the program does when no command is given. */
-function render(args: readonly string[]): Promise<number> {
-	return runWithConfig(args, runSessions);
+function render(args: readonly string[], plugin: BalancerPlugin): Promise<number> {
+	return runWithConfig(args, (commandLine, config, secrets) => runSessions(commandLine, config, secrets, plugin));
 }
 
 /** Parses the command line, loads the configuration and calls `run`. Also handles `-help` and `-version`. */
@@ -138,6 +142,7 @@ async function runSessions(
 	commandLine: CommandLine,
 	initialConfig: RuntimeConfig,
 	secrets: ProcessSecrets,
+	plugin: BalancerPlugin,
 ): Promise<number> {
 	const { log } = secrets;
 	let config = initialConfig;
@@ -152,7 +157,12 @@ async function runSessions(
 		const mayLeaveZombies = process.pid === 1 && config.routes === undefined && !config.once && !config.compat;
 		if (mayLeaveZombies) log.warn(zombieWarning);
 
-		session = await prepareSession(config, log, { strict: config.compat, secrets, onProxyLoaded: keepHeapSmall });
+		session = await prepareSession(config, log, {
+			strict: config.compat,
+			secrets,
+			plugin,
+			onProxyLoaded: keepHeapSmall,
+		});
 
 		// Set the flags only now that the common modules are loaded, because V8 rejects the code cache of any module that
 		// is loaded after its flags have changed.
@@ -192,7 +202,7 @@ async function runSessions(
 
 				isTerminating ||= isSigterm;
 				if (event !== config.reloadSignal) session.forward(event);
-				else if (!isTerminating) pendingReload = await prepareReload(commandLine, config, secrets);
+				else if (!isTerminating) pendingReload = await prepareReload(commandLine, config, secrets, plugin);
 				// A child that ignores SIGTERM must not keep a container running until it is killed from outside.
 				if (isSigterm) nodeClock.after(config.exec?.killTimeoutMs ?? 0, () => session?.forward("SIGKILL"));
 			}
@@ -244,12 +254,17 @@ function startTemplateTelemetry(getStatus: Session["status"], log: ProcessSecret
  * Loads the new configuration and prepares its session. If the configuration is invalid, returns undefined, so that the
  * current one stays active. With `-compat`, it throws instead, because consul-template exits with status 15.
  */
-async function prepareReload(commandLine: CommandLine, previousConfig: RuntimeConfig, secrets: ProcessSecrets) {
+async function prepareReload(
+	commandLine: CommandLine,
+	previousConfig: RuntimeConfig,
+	secrets: ProcessSecrets,
+	plugin: BalancerPlugin,
+) {
 	const { log } = secrets;
 	try {
 		const config = loadConfig(commandLine, process.env);
 		if (!config.compat) checkProgram(config);
-		return { config, session: await prepareSession(config, log, { strict: true, secrets }) };
+		return { config, session: await prepareSession(config, log, { strict: true, secrets, plugin }) };
 	} catch (error) {
 		if (previousConfig.compat) throw new DiscoError("RELOAD_FAILED", errorMessage(error), { cause: error });
 		log.error(`failed to reload: ${errorMessage(error)}; the old configuration stays active`);

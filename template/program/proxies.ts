@@ -1,11 +1,10 @@
-import type { BalancerDependencies } from "../../balancer/dependencies.ts";
-import type { Balancer } from "../../balancer/main.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { passAllVariables } from "../../lib/process/environment.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { type AppliedChange, Haproxy } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { Runner } from "../runner/index.ts";
+import type { BalancerDependencies, BalancerPlugin, SessionBalancer } from "./balancer-plugin.ts";
 import { findBlockedPort } from "./blocked-port.ts";
 import type { VariablesFor } from "./child-variables.ts";
 import type { Dependencies } from "./session-parts.ts";
@@ -30,7 +29,7 @@ export function createHaproxyDriver(
 }
 
 /** Passes a rendering on to `-exec`, or to the balancer that controls it. Resolves with the error of a command. */
-export function notifyExec(changed: boolean, program: Supervisor, balancer: Balancer | undefined) {
+export function notifyExec(changed: boolean, program: Supervisor, balancer: SessionBalancer | undefined) {
 	return balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program);
 }
 
@@ -40,14 +39,14 @@ export function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
 }
 
 export async function createBalancer(
+	plugin: BalancerPlugin,
 	config: RuntimeConfig,
 	variablesFor: VariablesFor,
 	deps: Pick<BalancerDependencies, "client" | "activity" | "log" | "onPartialsChanged" | "onLoaded">,
-): Promise<Balancer | undefined> {
+): Promise<SessionBalancer | undefined> {
 	if (config.routes === undefined) return undefined;
 
-	const { Balancer } = await import("../../balancer/main.ts");
-	return new Balancer(config.routes, {
+	return plugin.create(config.routes, {
 		...deps,
 		clock: nodeClock,
 		random: nodeRandom,

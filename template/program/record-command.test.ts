@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { balancerPlugin } from "../../balancer/plugin.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { startEmbeddedAgent } from "../../test/support/embedded-agent.ts";
 import { loadConfigText } from "../config/index.ts";
@@ -14,7 +15,9 @@ it("records neither a secret nor a key's name that contains it", async () => {
 	const config = { ...loadConfigText(text, "test"), once: true, dry: true };
 	const printed: string[] = [];
 
-	expect(await record(config, createSecrets(config, silentLogger), (line) => printed.push(line))).toBe(0);
+	expect(await record(config, createSecrets(config, silentLogger), balancerPlugin, (line) => printed.push(line))).toBe(
+		0,
+	);
 	expect(printed.join("")).toMatch(/"PrivateKeyPEM": "\[redacted\]".*"kv\.\w+\(\[redacted\]\)"/s);
 	expect(printed.join("")).not.toContain("hush");
 });

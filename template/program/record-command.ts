@@ -1,6 +1,7 @@
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import { redactMembers } from "../../lib/secrets/redactor.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import type { BalancerPlugin } from "./balancer-plugin.ts";
 import { prepareSession } from "./session.ts";
 
 /**
@@ -13,11 +14,13 @@ import { prepareSession } from "./session.ts";
 export async function record(
 	config: RuntimeConfig,
 	secrets: ProcessSecrets,
+	plugin: BalancerPlugin,
 	print: (text: string) => void,
 ): Promise<number> {
 	const received = new Map<string, unknown>();
 	const session = await prepareSession(config, secrets.log, {
 		secrets,
+		plugin,
 		strict: true,
 		print: () => {},
 		onData({ id, secret }, value) {

@@ -1,4 +1,3 @@
-import type { Balancer } from "../../balancer/main.ts";
 import type { Client } from "../../client/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
@@ -14,11 +13,13 @@ import type { Runner, Watches } from "../runner/index.ts";
 import type { Source } from "../sources/agent-client.ts";
 import type { Sharing } from "../sources/sharing.ts";
 import type { LoadedUnits } from "../units/load-units.ts";
+import type { BalancerPlugin, SessionBalancer } from "./balancer-plugin.ts";
 
 export interface SessionOptions {
 	/** Whether to fail if a template cannot be loaded. */
 	readonly strict: boolean;
 	readonly secrets: ProcessSecrets;
+	readonly plugin: BalancerPlugin;
 	/** Receives the output of `-dry`. By default, it goes to standard output. */
 	readonly print?: (text: string) => void;
 	/** Called with every value that arrives. */
@@ -37,7 +38,7 @@ export interface Dependencies {
 	readonly withHiddenReadCheck: Source["withHiddenReadCheck"];
 	readonly haproxy: Haproxy;
 	/** Undefined if the configuration has no `routes` block. */
-	readonly balancer: Balancer | undefined;
+	readonly balancer: SessionBalancer | undefined;
 	/** Measures how long changes take. Undefined if this program does not report to an agent. */
 	readonly times: ChangeTimes | undefined;
 }

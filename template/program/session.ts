@@ -62,7 +62,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const variablesFor: VariablesFor = (filter) => buildChildVariables(config, connectionVariables, filter);
 
 	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, () => session?.runner);
-	const balancer = await createBalancer(config, variablesFor, {
+	const balancer = await createBalancer(options.plugin, config, variablesFor, {
 		client: withHiddenReadCheck(client),
 		activity,
 		log,

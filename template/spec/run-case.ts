@@ -1,7 +1,6 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { templateFunctions } from "../../balancer/proxy/template-functions.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
@@ -23,16 +22,19 @@ export interface CaseResult {
 	readonly text: string | undefined;
 }
 
+/** Returns the template functions that read the balancer's routes, which `data` provides. */
+export type RouteFunctions = (data: () => unknown) => ReturnType<NonNullable<RenderingDependencies["routes"]>>;
+
 const noAgent = new Error("test cases run without an agent");
 
 /** Renders one case without an agent, using only the case's own data, clock and environment. */
-export async function runCase(spec: SpecCase): Promise<CaseResult> {
+export async function runCase(spec: SpecCase, routeFunctions: RouteFunctions): Promise<CaseResult> {
 	const { template: config, data, expected } = spec;
 	const failedResult = (failure: string, text?: string): CaseResult => ({ failure, text });
 
 	let rendering: Rendering;
 	try {
-		const template = await loadTemplate(config, createOfflineDependencies(spec));
+		const template = await loadTemplate(config, createOfflineDependencies(spec, routeFunctions));
 		const lookup: Lookup = ({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined);
 		rendering = await template.execute(lookup, createPacer(nodeClock));
 	} catch (error) {
@@ -66,7 +68,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 }
 
 /** Returns rendering dependencies that use the case's environment and clock, and never contact an agent. */
-function createOfflineDependencies(spec: SpecCase): RenderingDependencies {
+function createOfflineDependencies(spec: SpecCase, routeFunctions: RouteFunctions): RenderingDependencies {
 	const fetch = () => Promise.reject(noAgent);
 	return {
 		environment: spec.environment,
@@ -75,7 +77,7 @@ function createOfflineDependencies(spec: SpecCase): RenderingDependencies {
 		compat: false,
 		dry: true,
 		haproxyServers: (backend) => ({ id: serversId(backend), local: true, fetch }),
-		routes: (read) => templateFunctions(() => read({ id: "routes", local: true, fetch })),
+		routes: (read) => routeFunctions(() => read({ id: "routes", local: true, fetch })),
 	};
 }
 

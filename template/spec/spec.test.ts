@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { templateFunctions } from "../../balancer/proxy/template-functions.ts";
 import { testCommand } from "./index.ts";
 
 let dir: string;
@@ -18,9 +19,13 @@ async function run(spec: string, ...args: readonly string[]) {
 	const path = join(dir, "spec.yaml");
 	writeFileSync(path, spec);
 	let printed = "";
-	const code = await testCommand([...args, path], (text) => {
-		printed += text;
-	});
+	const code = await testCommand(
+		[...args, path],
+		(text) => {
+			printed += text;
+		},
+		templateFunctions,
+	);
 	return { code, printed: printed.replaceAll(`${path}: `, "").replaceAll(dir, ".") };
 }
 

@@ -5,7 +5,7 @@ import { showInvisible } from "../../lib/text/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
 import { junitReport, type Outcome } from "./junit.ts";
 import { readSpec } from "./read-spec.ts";
-import { runCase } from "./run-case.ts";
+import { type RouteFunctions, runCase } from "./run-case.ts";
 
 const flags = {
 	junit: { kind: "string", usage: "Write the results to this file in JUnit format", placeholder: "path" },
@@ -28,7 +28,11 @@ ${flagsHelp(flags)}
  * server. Resolves with 0 if all cases passed, and with 1 otherwise. `-update` writes the expected files instead of
  * comparing them.
  */
-export async function testCommand(args: readonly string[], print: (text: string) => void): Promise<number> {
+export async function testCommand(
+	args: readonly string[],
+	print: (text: string) => void,
+	routeFunctions: RouteFunctions,
+): Promise<number> {
 	const { values, rest: files, help: wantsHelp } = parseFlags(args, flags);
 	if (wantsHelp) {
 		print(help);
@@ -41,7 +45,7 @@ export async function testCommand(args: readonly string[], print: (text: string)
 	const outcomes: Outcome[] = [];
 	for (const file of files) {
 		for (const spec of await readSpec(file)) {
-			const { failure, text } = await runCase(spec);
+			const { failure, text } = await runCase(spec, routeFunctions);
 
 			const expectedFile = spec.expected.file;
 			const hasExpectedFile = expectedFile !== undefined;

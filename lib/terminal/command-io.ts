@@ -1,0 +1,14 @@
+/** The streams and environment that a command uses. They are injected, so that tests can replace them. */
+export interface CommandIo {
+	readonly stdout: (text: string | Uint8Array) => void;
+	readonly stderr: (text: string) => void;
+	/** Returns everything on standard input. Fails with `STDIN_TOO_LARGE` above the limit (default: 64 MiB). */
+	readonly stdin: (maxBytes?: number) => Promise<Buffer>;
+	readonly env: Readonly<Record<string, string | undefined>>;
+	/** Width of the terminal, or undefined if standard output is not a terminal. */
+	readonly columns?: number | undefined;
+	/** Height of the terminal. */
+	readonly rows?: number | undefined;
+	/** How long a command waits for the agent to open its port (default: 0). */
+	readonly startWaitMs?: number;
+}
