@@ -12,8 +12,8 @@ FROM node AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 # The tools for tests and linting are most of the download, and the build does not use them.
-RUN npm pkg delete $(printf 'devDependencies.%s ' @arethetypeswrong/cli @biomejs/biome axe-core dependency-cruiser \
-		knip oxlint oxlint-tsgolint playwright-core publint tsx typescript vitest) \
+RUN npm pkg delete $(printf 'devDependencies.%s ' @arethetypeswrong/cli @biomejs/biome @stryker-mutator/core \
+		@stryker-mutator/vitest-runner axe-core dependency-cruiser knip oxlint oxlint-tsgolint playwright-core publint tsx typescript vitest) \
 	&& npm ci --ignore-scripts
 # .dockerignore lists the sources.
 COPY . .
