@@ -10,7 +10,7 @@ export default defineConfig({
 		...shared,
 		isolate: false,
 		execArgv: ["--disable-warning=ExperimentalWarning", "--import", resolve("test/mutation/load-text.mjs")],
-		setupFiles: ["test/support/property-seed.ts", "test/mutation/keep-compiled.ts"],
+		setupFiles: ["test/support/property-seed.ts", "test/mutation/keep-compiled.mjs"],
 		// Stryker's --testFiles would activate mutants in module-level constants too late, so that they all survive.
 		include: (process.env["TESTS"] ?? "").split(","),
 	},
