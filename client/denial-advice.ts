@@ -1,4 +1,5 @@
 import { explainTokenText, missingTokenText, uncheckedTokenText } from "../lib/api/matched-texts.ts";
+import { shellWord } from "../lib/text/shell.ts";
 
 /** The accessor ID of the anonymous token, which applies to requests without a token. */
 const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
@@ -15,10 +16,6 @@ export function aclDenialAdvice(denial: string): string {
 	if (accessor === anonymousAccessorId)
 		return `; ${missingTokenText}: set CONSUL_HTTP_TOKEN_FILE, or (if you use disco-edge) run: disco login -docker`;
 
-	const explainArguments = name === undefined ? permission : `${permission} ${quoteForShell(name)}`;
+	const explainArguments = name === undefined ? permission : `${permission} ${shellWord(name)}`;
 	return `; ${explainTokenText}, run: disco acl explain -accessor-id ${accessor} ${explainArguments}`;
-}
-
-function quoteForShell(text: string): string {
-	return /^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

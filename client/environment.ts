@@ -1,3 +1,4 @@
+import { omitUndefined } from "../lib/collections/omit-undefined.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { parseBool } from "../lib/options/flags.ts";
 import type { ClientOptions, ClientTls } from "./options.ts";
@@ -89,9 +90,4 @@ function requireBool(name: string, text: string): boolean {
 		);
 	}
 	return value;
-}
-
-/** Omits undefined fields, because optional properties must not be undefined (`exactOptionalPropertyTypes`). */
-function omitUndefined<T>(fields: { readonly [Name in keyof T]: T[Name] | undefined }): T {
-	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }

@@ -1,10 +1,9 @@
 import { existsSync } from "node:fs";
 import { delimiter } from "node:path";
+import { isLoopbackHost } from "../lib/net/loopback.ts";
 import { defaultAddress, parseAgentAddress } from "./address.ts";
 import type { ClientOptions } from "./options.ts";
 import { trustProfile, withProfile } from "./profile.ts";
-
-const loopbackHostPattern = /^(?:127\.\d+\.\d+\.\d+|::1|localhost)$/i;
 
 /**
  * Adds the token from the user's profile (see `withProfile`) to options that have no token. disco-template, disco-env
@@ -24,7 +23,7 @@ export function withToolAccess(
 
 	const tokenFile = files.split(delimiter).find((file) => existsSync(file));
 	const { host, socketPath } = parseAgentAddress(options.address ?? defaultAddress);
-	const isLocal = socketPath !== undefined || loopbackHostPattern.test(host);
+	const isLocal = socketPath !== undefined || isLoopbackHost(host);
 	const hasToken = options.token !== undefined || options.tokenFile !== undefined;
 
 	const usesTokenFile = tokenFile !== undefined && !hasToken && isLocal;

@@ -1,3 +1,4 @@
+import { listWithMore } from "../lib/text/lists.ts";
 import type { ServiceReport } from "./output.ts";
 import { type Container, isRunning, listImages, serviceName } from "./plan/container.ts";
 import { keepsNewImage } from "./plan/keep-rule.ts";
@@ -24,16 +25,12 @@ export function describeTarget(target: Target, all: readonly Target[]): readonly
 	const details = [
 		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which the Compose file no longer defines`,
 		target.isImageUnknown && !target.hasNewImage && unknownImageNote,
-		changes.variables.length > 0 && `changed variables: ${formatShortList(changes.variables)}`,
-		changes.mounts.length > 0 && `changed mounts: ${formatShortList(changes.mounts)}`,
+		changes.variables.length > 0 && `changed variables: ${listWithMore(changes.variables, namesMax)}`,
+		changes.mounts.length > 0 && `changed mounts: ${listWithMore(changes.mounts, namesMax)}`,
 		reason === undefined ? "start first, next to the previous version" : `stop first, because ${reason}`,
 		`after a failure: ${describeFailureAction(target)}`,
 	];
 	return [heading, ...details.flatMap((line) => (line ? `  ${line}` : []))];
-}
-
-function formatShortList(names: readonly string[]): string {
-	return names.slice(0, namesMax).join(", ") + (names.length > namesMax ? ` and ${names.length - namesMax} more` : "");
 }
 
 function describeFailureAction(target: Target): string {

@@ -1,4 +1,5 @@
 import { parseBasicAuth } from "../client/index.ts";
+import { omitUndefined } from "../lib/collections/omit-undefined.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type FlagGroups, groupedFlagsHelp } from "../lib/options/flag-groups.ts";
 import { type FlagSpecs, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
@@ -472,11 +473,6 @@ function collectServiceQueries(flags: ParsedFlags<typeof specs>): readonly Servi
 /** Returns the normalized signal name. A missing value, or one that means "no signal", is returned unchanged. */
 function validateSignal(text: string | undefined, flag: string): string | undefined {
 	return text === undefined || isNoSignal(text) ? text : parseSignal(text, `option -${flag}`, "FLAG_VALUE_INVALID");
-}
-
-/** Returns the object without fields whose value is undefined. */
-function omitUndefined<T extends object>(fields: { readonly [Name in keyof T]: T[Name] | undefined }): T {
-	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }
 
 /** Returns the help text. */

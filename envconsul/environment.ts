@@ -1,6 +1,7 @@
 import type { CatalogServiceEntry } from "../lib/api/index.ts";
 import { stringifyExactJson } from "../lib/secrets/exact-json.ts";
 import { type Secret, versionedData } from "../lib/secrets/request.ts";
+import { listWithMore } from "../lib/text/lists.ts";
 import { type Instance, serviceLinks } from "./service-links.ts";
 import type { KeySource, LinksSource, PrefixSource, SecretSource, ServiceSource, Source } from "./source.ts";
 import { fillTemplate } from "./template-text.ts";
@@ -249,8 +250,7 @@ export function describeChangedVariables(before: Variables | undefined, after: V
 		return !sameValue(oldValue, newValue);
 	});
 
-	const omittedCount = changed.length - loggedNamesMax;
-	return `${changed.slice(0, loggedNamesMax).join(", ")}${omittedCount > 0 ? ` and ${omittedCount} more` : ""} changed`;
+	return `${listWithMore(changed, loggedNamesMax)} changed`;
 }
 
 function sameValue(a: Value, b: Value): boolean {

@@ -1,3 +1,4 @@
+import { quoteForShell } from "../lib/text/shell.ts";
 import type { Value, Variables } from "./environment.ts";
 
 /** A program with its arguments and environment, all as strings, as `spawn` requires. */
@@ -54,8 +55,4 @@ export function buildExecution(
 /** Returns every byte as `\ooo`, which all shells and versions of `printf` read in the same way. */
 function toOctalEscapes(value: Value): string {
 	return Array.from(Buffer.from(value), (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
-}
-
-function quoteForShell(word: string): string {
-	return `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -1,4 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
+import { quoteForShell } from "../lib/text/shell.ts";
 import { formatDotenvLine } from "./dotenv-line.ts";
 import type { Value, Variables } from "./environment.ts";
 
@@ -41,7 +42,7 @@ export function formatVariables(variables: Variables, format: VariableFormat): B
 		if (problem !== undefined) throw notWritableError(name, format, problem);
 
 		if (format === "shell") {
-			lines.push(Buffer.from(`export ${name}=`), quoteForShell(value), Buffer.from("\n"));
+			lines.push(Buffer.from(`export ${name}=`), quoteBytesForShell(value), Buffer.from("\n"));
 			continue;
 		}
 
@@ -84,10 +85,10 @@ function findNameProblem(name: string, format: VariableFormat): string | undefin
 }
 
 /** Wraps a value in single quotes, inside which only the single quote itself needs escaping. */
-function quoteForShell(value: Value): Uint8Array {
+function quoteBytesForShell(value: Value): Uint8Array {
 	// latin1 maps every byte to one character and back.
 	const bytes = Buffer.from(value).toString("latin1");
-	return Buffer.from(`'${bytes.replaceAll("'", "'\\''")}'`, "latin1");
+	return Buffer.from(quoteForShell(bytes), "latin1");
 }
 
 function requireText(name: string, value: Value, format: VariableFormat): string {

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { DiscoError } from "../../lib/errors.ts";
+import { isLoopbackHost } from "../../lib/net/loopback.ts";
 import type { InterfaceTls } from "../../lib/tls/index.ts";
 import type { HttpSettings } from "./http.ts";
 import type { Fragment } from "./keys.ts";
@@ -68,7 +69,7 @@ export function engineConfig(
 	const { endpoints, prefix } = parseAddress(address, context.datacenter);
 	const tls = engineTls(fragment.engine_tls);
 	const login = engineLogin(fragment);
-	if (login !== undefined && tls === undefined && endpoints.some(({ host }) => !isLoopback(host)))
+	if (login !== undefined && tls === undefined && endpoints.some(({ host }) => !isLoopbackHost(host)))
 		context.warn("engine_user: the password is sent to etcd without encryption; set engine_tls");
 
 	return { endpoints, prefix, tls, login, leaseMs: validateLease(fragment.engine_lease) };
@@ -188,10 +189,6 @@ function validateLease(leaseMs = leaseMsDefault): number {
 	throw invalid(
 		`engine_lease: etcd leases are in whole seconds; use a value from "${leaseMsMin / 1_000}s" to "${leaseMsMax / 1_000}s"`,
 	);
-}
-
-function isLoopback(host: string): boolean {
-	return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }
 
 function invalid(text: string): DiscoError {

@@ -1,3 +1,4 @@
+import { omitUndefined } from "../../lib/collections/omit-undefined.ts";
 import type { FlagSpecs, parseFlags } from "../../lib/options/flags.ts";
 import type { Fragment } from "./keys.ts";
 
@@ -273,13 +274,4 @@ function parseNodeMeta(pairs: readonly string[]): Record<string, string> {
 			return colon < 0 ? [pair, ""] : [pair.slice(0, colon), pair.slice(colon + 1)];
 		}),
 	);
-}
-
-/** Leaves out options that were not given, so that they do not override the files. */
-function omitUndefined<Fields extends object>(
-	fields: Fields,
-): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
-	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
-		[Name in keyof Fields]?: Exclude<Fields[Name], undefined>;
-	};
 }

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { type ClusterStage, includesStage } from "../../lib/api/index.ts";
+import { isLoopbackIp } from "../../lib/net/loopback.ts";
 import { type Identity, readIdentity } from "../security/identity/index.ts";
 import type { AclConfig } from "./acl.ts";
 import type { Fragment } from "./keys.ts";
@@ -138,7 +139,6 @@ export function aclWithIdentity(
 }
 
 const httpsPort = 8501;
-const loopbackPattern = /^(?:127\.|::1$)/;
 
 /**
  * Returns the API's addresses in a cluster that `disco cluster init` created: plain HTTP only on loopback and Unix
@@ -153,7 +153,7 @@ export function apiWithIdentity(
 	const { http, https } = api;
 	if (identity === undefined || identity.stage !== undefined) return api;
 
-	const isLocal = (address: string) => loopbackPattern.test(address) || address.startsWith("unix:");
+	const isLocal = (address: string) => isLoopbackIp(address) || address.startsWith("unix:");
 	const local = http.addresses.filter(isLocal);
 	const remote = https.addresses.filter((address) => !isLocal(address));
 

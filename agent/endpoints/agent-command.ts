@@ -1,3 +1,4 @@
+import { shellWord } from "../../lib/text/shell.ts";
 import type { AgentAction } from "./endpoints.ts";
 
 /** Returns the shell command that performs the action on the agent's own machine. */
@@ -15,7 +16,5 @@ export function formatActionCommand(
 
 /** Formats a flag and quotes its value for the shell if necessary, because IDs and reasons come from users. */
 function formatFlag(name: string, value: string): string {
-	const isShellSafe = /^[\w.:/@%+-]+$/.test(value);
-	const quoted = isShellSafe ? value : `'${value.replaceAll("'", `'\\''`)}'`;
-	return `-${name}=${quoted}`;
+	return `-${name}=${shellWord(value)}`;
 }

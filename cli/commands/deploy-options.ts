@@ -3,9 +3,9 @@
 import { DirectAgent } from "../../deploy/adapters/agent.ts";
 import { Maintenance } from "../../deploy/adapters/maintenance.ts";
 import type { DeployOptions } from "../../deploy/run.ts";
-import { shellWord } from "../../lib/api/verdict/shell-word.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { ParsedFlags } from "../../lib/options/flags.ts";
+import { shellWord } from "../../lib/text/shell.ts";
 import type { CommandIo } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, wantsJson } from "../output/format.ts";

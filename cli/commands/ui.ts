@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { delimiter, join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
+import { isLoopbackHost } from "../../lib/net/loopback.ts";
 import { parseUiAddress } from "../../lib/routes/web-ui.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, resolveClientToken, withClient } from "../input/client-flags.ts";
@@ -71,7 +72,7 @@ function remoteAccessInstructions(url: URL, env: Environment): string {
 	}
 
 	// A loopback address can be reached from another machine only through a tunnel.
-	if (/^(?:127\.|localhost$|\[::1\]$)/.test(host)) {
+	if (isLoopbackHost(host.replace(/^\[(.*)\]$/, "$1"))) {
 		const port = url.port || (protocol === "https:" ? "443" : "80");
 		blocks.push(
 			"For a tunnel, run this on your own computer:",

@@ -1,3 +1,5 @@
+import { quoteForShell } from "../../lib/text/shell.ts";
+
 /**
  * The maximum number of concurrent sessions on the shared connection. sshd allows ten by default. We use one fewer,
  * because the server may still count a session that has already ended on this side.
@@ -59,8 +61,4 @@ done
 [ -e "$directory/ssh" ] || exec ssh "$@"
 exec ssh ${sharingOptions} -o "ControlPath=$directory/%C" "$@"
 `;
-}
-
-function quoteForShell(text: string): string {
-	return `'${text.replaceAll("'", "'\\''")}'`;
 }

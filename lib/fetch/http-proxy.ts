@@ -33,8 +33,9 @@ export function selectProxy(
 
 	const host = target.host.toLowerCase();
 	if (text === "") return undefined;
-	const isLoopback = host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host);
-	if (isLoopback) return undefined;
+	// As in Go, every spelling of a loopback address counts, such as `::ffff:7f00:1`.
+	const isExempt = host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host);
+	if (isExempt) return undefined;
 
 	const noProxyEntries = readVariable("NO_PROXY").toLowerCase().split(",");
 	if (noProxyEntries.some((entry) => matchesNoProxy(host, target.port, entry.trim()))) return undefined;

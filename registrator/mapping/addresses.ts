@@ -259,11 +259,6 @@ export function hasUserModeNetwork({ networkMode }: Container): boolean {
 	return /^(?:slirp4netns|pasta)(?::|$)/.test(networkMode);
 }
 
-/** Returns whether the address is in 127.0.0.0/8 or is ::1, so that no other machine can use it. */
-export function isLoopback(address: string): boolean {
-	return address.startsWith("127.") || address === "::1";
-}
-
 /** Returns `address:port`, with brackets around an IPv6 address. */
 export function hostAndPort(endpoint: Endpoint): string {
 	const address = endpoint.address.includes(":") ? `[${endpoint.address}]` : endpoint.address;

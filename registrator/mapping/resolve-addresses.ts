@@ -1,5 +1,6 @@
+import { isLoopbackIp } from "../../lib/net/loopback.ts";
 import type { Container } from "../docker/container.ts";
-import { type Endpoint, fallbackBridge, isLoopback, networkWarnings, resolveEndpoint } from "./addresses.ts";
+import { type Endpoint, fallbackBridge, networkWarnings, resolveEndpoint } from "./addresses.ts";
 import { metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { publishingProblem } from "./routes.ts";
@@ -111,7 +112,7 @@ function findAddressProblem(
 	const hasIp = options.ip !== "";
 	// For a routed service, a loopback address from `-ip` is assumed to be meant for a balancer on this machine.
 	const isLoopbackAcceptable = options.localOnly || (isRouted && hasIp);
-	if (isLoopback(address) && !isLoopbackAcceptable) return "which other machines cannot reach";
+	if (isLoopbackIp(address) && !isLoopbackAcceptable) return "which other machines cannot reach";
 
 	const usesHostAddress = networkMode === "host" || (!options.internal && network === undefined);
 	const isGuess = usesHostAddress && !hasIp && address === options.hostAddress;

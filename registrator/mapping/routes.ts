@@ -1,5 +1,5 @@
+import { isLoopbackIp } from "../../lib/net/loopback.ts";
 import type { Container } from "../docker/container.ts";
-import { isLoopback } from "./addresses.ts";
 import {
 	findMisspeltLabels,
 	type LabelDialect,
@@ -228,7 +228,7 @@ function stableName({ labels, image }: Container): string {
 /** Returns why load balancers cannot reach a port that must be published at `address`, or undefined if they can. */
 export function publishingProblem({ innerPort, binding }: ServicePort, address: string): string | undefined {
 	const bracketed = address.includes(":") ? `[${address}]` : address;
-	const host = address === "" || isLoopback(address) ? "ADDRESS" : bracketed;
+	const host = address === "" || isLoopbackIp(address) ? "ADDRESS" : bracketed;
 	const advice = `publish it with -p ${host}::${innerPort}, or in Compose with ports: ["${host}::${innerPort}"]`;
 
 	if (binding === undefined) return `port ${innerPort} is not published, so other machines cannot reach it; ${advice}`;

@@ -1,4 +1,5 @@
 import type { Command } from "../../lib/process/command.ts";
+import { shellWord } from "../../lib/text/shell.ts";
 
 /** Matches `{{.Src}}`, with or without spaces. */
 const sourcePlaceholder = /\{\{\s*\.Src\s*\}\}/g;
@@ -13,7 +14,5 @@ export function usesSourcePlaceholder(command: Command): boolean {
 export function withSource(command: Command, path: string): Command {
 	if ("argv" in command) return { argv: command.argv.map((word) => word.replace(sourcePlaceholder, () => path)) };
 
-	const needsNoQuotes = /^[\w@%+=:,./-]+$/.test(path);
-	const quoted = needsNoQuotes ? path : `'${path.replaceAll("'", `'\\''`)}'`;
-	return { text: command.text.replace(sourcePlaceholder, () => quoted) };
+	return { text: command.text.replace(sourcePlaceholder, () => shellWord(path)) };
 }

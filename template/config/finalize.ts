@@ -1,3 +1,4 @@
+import { omitUndefined } from "../../lib/collections/omit-undefined.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseLogFormat, parseLogLevel } from "../../lib/log/index.ts";
 import { syslogConfig } from "../../lib/log/syslog.ts";
@@ -407,7 +408,7 @@ function groupConfig(layer: GroupLayer, topLevel: ConfigLayer, mode: RunMode): G
 
 	// A group's actions have the same keys and defaults as those of a template, so the group is read as if it were one.
 	const { command, commandTimeoutMs, commandEnvironment, verify, verifyTimeoutMs, onFail, errorFatal, maxAgeMs, wait } =
-		templateConfig(withoutUndefined({ ...layer, templates: undefined, name: undefined }), topLevel, mode);
+		templateConfig(omitUndefined({ ...layer, templates: undefined, name: undefined }), topLevel, mode);
 
 	return {
 		name,
@@ -425,11 +426,6 @@ function groupConfig(layer: GroupLayer, topLevel: ConfigLayer, mode: RunMode): G
 		},
 		...optional("wait", wait),
 	};
-}
-
-/** Returns the object without keys whose value is undefined. */
-function withoutUndefined(layer: Readonly<Record<string, unknown>>): TemplateLayer {
-	return Object.fromEntries(Object.entries(layer).filter(([, value]) => value !== undefined));
 }
 
 /**

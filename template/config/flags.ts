@@ -1,3 +1,4 @@
+import { omitUndefined } from "../../lib/collections/omit-undefined.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagGroups, groupedFlagsHelp } from "../../lib/options/flag-groups.ts";
 import { type FlagSpecs, parseFlags } from "../../lib/options/flags.ts";
@@ -206,7 +207,7 @@ function buildConfigLayer(values: OptionValues, inOrder: ParsedOptions["inOrder"
 	const consul = buildConsulLayer(values);
 	const exec = buildExecLayer(values);
 
-	return withoutUndefined({
+	return omitUndefined({
 		consul: nonEmpty(consul),
 		vault: vaultFlagsToLayer(values),
 		exec: nonEmpty(exec),
@@ -247,7 +248,7 @@ function buildConsulLayer(values: OptionValues): ConsulLayer {
 	const authText = values["consul-auth"];
 	const auth = authText === undefined ? undefined : { enabled: true, ...parseAuth(authText) };
 
-	return withoutUndefined({
+	return omitUndefined({
 		address: values["consul-addr"],
 		token: values["consul-token"],
 		tokenFile: values["consul-token-file"],
@@ -271,7 +272,7 @@ function buildConsulLayer(values: OptionValues): ConsulLayer {
 }
 
 function buildExecLayer(values: OptionValues): ExecLayer {
-	return withoutUndefined({
+	return omitUndefined({
 		command: values.exec === undefined ? undefined : { text: values.exec },
 		environment: optionalLayer<EnvironmentLayer>({
 			pristine: values["exec-env-pristine"],
@@ -376,14 +377,9 @@ export function helpText(): string {
 	].join("\n");
 }
 
-/** Returns the object without keys whose value is undefined. */
-function withoutUndefined<T extends object>(object: { readonly [Key in keyof T]?: T[Key] | undefined }): T {
-	return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as T;
-}
-
-/** Like `withoutUndefined`, but returns undefined if no key is left. */
+/** Like `omitUndefined`, but returns undefined if no key is left. */
 function optionalLayer<T extends object>(object: { readonly [Key in keyof T]?: T[Key] | undefined }): T | undefined {
-	return nonEmpty(withoutUndefined<T>(object));
+	return nonEmpty(omitUndefined<T>(object));
 }
 
 function nonEmpty<T extends object>(object: T): T | undefined {

@@ -3,6 +3,7 @@ import { inSlices } from "../../../lib/async/in-slices.ts";
 import { withoutPause } from "../../../lib/async/steps.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { isLoopbackIp } from "../../../lib/net/loopback.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { ConsumerEndpoints, ReadOptions, Result, Server } from "../../endpoints/index.ts";
 import {
@@ -259,7 +260,7 @@ function toConsumer(
 	{ subject, agent, owners }: ConsumerContext,
 ): Consumer {
 	const { Use: _, SinceMs: sinceMs, LastSeenMs: lastSeenMs, ...fields } = client;
-	const isLocal = isLoopback(client.Address) || client.Address === agent?.address;
+	const isLocal = isLoopbackIp(client.Address) || client.Address === agent?.address;
 	const tool = Tools.find(({ ID, Name }) => ID !== "" && ID === client.ClientID && Name === client.Client);
 	const files = (tool?.Files ?? []).filter(({ Uses: uses }) => uses.some((use) => dependsOn(use, subject)));
 
@@ -267,15 +268,11 @@ function toConsumer(
 		...fields,
 		Host: client.Host || (isLocal ? Node : (owners.nodes.get(client.Address) ?? client.Address)),
 		Node,
-		Service: isLoopback(client.Address) ? "" : (owners.services.get(client.Address) ?? ""),
+		Service: isLoopbackIp(client.Address) ? "" : (owners.services.get(client.Address) ?? ""),
 		Since: new Date(sinceMs).toISOString(),
 		LastSeen: new Date(lastSeenMs).toISOString(),
 		Files: files.map(({ Name, Destination, State, ChangedAt }) => ({ Name, Destination, State, ChangedAt })),
 	};
-}
-
-function isLoopback(address: string): boolean {
-	return address === "::1" || address.startsWith("127.");
 }
 
 /**

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReceivedAnnouncement, Tool } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
+import { isLoopbackIp } from "../../../lib/net/loopback.ts";
 import { completeTool, estimateClockOffset, shiftChanges, truncateText } from "./report.ts";
 
 /**
@@ -81,7 +82,7 @@ export class ToolList {
 		const existing = this.#entries.get(key);
 
 		// Programs on this machine share the agent's clock.
-		const isLocal = address === "::1" || address.startsWith("127.");
+		const isLocal = isLoopbackIp(address);
 		const clockOffsetMs = isLocal ? 0 : estimateClockOffset(existing?.clockOffsetMs, clockMs, this.#clock.nowMs());
 		const sent = {
 			...announcement,

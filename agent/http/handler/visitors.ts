@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
-import { isLoopback } from "../../../lib/api/verdict/rules/addresses.ts";
+import { isLoopbackIp } from "../../../lib/net/loopback.ts";
 import { outsideHeader } from "../../../lib/routes/web-ui.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import type { HttpServerOptions } from "./options.ts";
@@ -23,7 +23,7 @@ const aclsRequiredReply = plainText(
 export function visitorAddress(headers: IncomingHttpHeaders): string | undefined {
 	if (headers[outsideHeader] === undefined) return undefined;
 	const address = String(headers["x-real-ip"]).replace(/^::ffff:/, "");
-	return isIP(address) === 0 || isLoopback(address) ? "0.0.0.0" : address;
+	return isIP(address) === 0 || isLoopbackIp(address) ? "0.0.0.0" : address;
 }
 
 /**

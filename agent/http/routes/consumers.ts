@@ -1,6 +1,6 @@
 import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { ipNetworks } from "../../../lib/net/ip-networks.ts";
+import { isLoopbackPeer } from "../../../lib/net/loopback.ts";
 import { announcementBody, announcementBytesMax, toAnnouncement } from "../../datacenter/index.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../handler/body.ts";
@@ -16,8 +16,6 @@ import { requireFamily } from "./families.ts";
  */
 const tracesDefault = 10;
 const tracesMax = 100;
-
-const loopback = ipNetworks(["127.0.0.0/8", "::1/128"]);
 
 const subjectKinds = ["service", "node", "key", "prefix"] as const;
 
@@ -145,7 +143,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 function isDirectlyConnected(request: ApiRequest): boolean {
 	const address = request.connectionAddress();
 	const isUnixSocket = address === "";
-	return (isUnixSocket || loopback.has(address)) && request.headers["x-forwarded-for"] === undefined;
+	return (isUnixSocket || isLoopbackPeer(address)) && request.headers["x-forwarded-for"] === undefined;
 }
 
 function unknownAnnouncement(): Reply {

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
+import { isLoopbackPeer } from "../../../lib/net/loopback.ts";
 import type { HttpConfig } from "../handler/options.ts";
 import { plainText, type Reply } from "../handler/reply.ts";
 
@@ -68,7 +69,7 @@ export function createCrossSiteGuard({
 		const { name } = splitHost(origin.replace(/^[a-z][a-z0-9+.-]*:\/\//i, ""));
 		if (isAllowed(name)) return false;
 		if (origin === "null" || site === "cross-site") return true;
-		return name !== splitHost(host).name && !isLocalName(name) && !isLoopback(name);
+		return name !== splitHost(host).name && !isLocalName(name) && !isLoopbackPeer(name);
 	}
 
 	return {
@@ -81,7 +82,7 @@ export function createCrossSiteGuard({
 			if (!isFromBrowser(headers)) return undefined;
 			if (isWrite && isCrossSite(host, headers, origin)) return forbiddenReply(origin ?? "another site");
 			// Rebinding is checked only for browsers on this machine, which connect from a loopback address.
-			return isLoopback(address()) && isDnsRebinding(host, headers, origin) ? forbiddenReply(host) : undefined;
+			return isLoopbackPeer(address()) && isDnsRebinding(host, headers, origin) ? forbiddenReply(host) : undefined;
 		},
 	};
 }
@@ -108,10 +109,6 @@ function createMatcher(patterns: readonly string[]): (name: string) => boolean {
 	const exact = new Set(patterns.filter((pattern) => !pattern.startsWith("*.")));
 	const suffixes = patterns.filter((pattern) => pattern.startsWith("*.")).map((pattern) => pattern.slice(1));
 	return (name) => exact.has(name) || suffixes.some((suffix) => name.endsWith(suffix));
-}
-
-function isLoopback(address: string): boolean {
-	return /^(?:::ffff:)?127\.\d+\.\d+\.\d+$/.test(address) || address === "::1";
 }
 
 function forbiddenReply(from: string): Reply {

@@ -1,4 +1,5 @@
 import { groupBy } from "../../../lib/collections/group-by.ts";
+import { listWithOthers } from "../../../lib/text/lists.ts";
 import type { InstanceProbes } from "./instance-probes.ts";
 
 /** Limits the instance names and the distinct failures in a message. */
@@ -56,17 +57,13 @@ export function probeFindings<Instance extends InstanceWithProbes>(
 
 function describeFailures(failing: readonly InstanceWithProbes[]): FailingProbes {
 	const byText = [...groupBy(failing, ({ probes }) => probes.last?.Text ?? "")];
-	const texts = byText.slice(0, textsMax).map(([text, instances]) => `${text} on ${listNames(instances)}`);
+	const texts = byText.slice(0, textsMax).map(([text, instances]) => `${text} on ${listInstances(instances)}`);
 
 	return { text: texts.join("; "), sinceMs: earliestMs(failing) };
 }
 
-function listNames(instances: readonly InstanceWithProbes[]): string {
-	const names = instances.map(({ name }) => name).sort();
-	if (names.length > namesMax)
-		return `${names.slice(0, namesMax - 1).join(", ")} and ${names.length - namesMax + 1} others`;
-
-	return [names.slice(0, -1).join(", "), names.at(-1)].filter(Boolean).join(" and ");
+function listInstances(instances: readonly InstanceWithProbes[]): string {
+	return listWithOthers(instances.map(({ name }) => name).sort(), namesMax);
 }
 
 const earliestMs = (instances: readonly InstanceWithProbes[]) =>

@@ -1,5 +1,6 @@
 import type { ConsulAgentAdmission } from "../../../client/index.ts";
 import { includesStage } from "../../../lib/api/index.ts";
+import { shellWord } from "../../../lib/text/shell.ts";
 
 /** The contents of a Consul client agent's files, by path. The paths are relative to its configuration directory. */
 export type ConsulFiles = Readonly<Record<string, string>>;
@@ -107,8 +108,8 @@ export function installScript(
 		"# It contains secrets.",
 		"set -eu",
 		"umask 077",
-		`mkdir -p ${quoteForShell(`${dir}/disco`)}`,
-		`cd ${quoteForShell(dir)}`,
+		`mkdir -p ${shellWord(`${dir}/disco`)}`,
+		`cd ${shellWord(dir)}`,
 		...Object.entries(otherFiles).map(([name, text]) => writeFileCommand(name, text)),
 		"if ! grep -qs data_dir -- *.hcl *.json; then",
 		writeFileCommand(fileNames.data, dataDirSetting),
@@ -122,9 +123,4 @@ export function installScript(
 
 function writeFileCommand(name: string, text: string): string {
 	return `cat > ${name} <<'EOF'\n${text}EOF`;
-}
-
-/** Quotes a word for the shell. */
-function quoteForShell(text: string): string {
-	return /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,4 +1,5 @@
 import type { AclToken, AclTokenUses } from "../../../client/index.ts";
+import { listWithMore } from "../../../lib/text/lists.ts";
 
 /**
  * Requests older than this are ignored. A program that is still running repeats its blocking queries at least every 5
@@ -46,6 +47,5 @@ function formatResourceNames(names: readonly string[]): string {
 	const quotedNames = names.filter((name) => name !== "").map((name) => JSON.stringify(name));
 	if (quotedNames.length === 0) return "";
 
-	const more = quotedNames.length > namesMax ? ` and ${quotedNames.length - namesMax} more` : "";
-	return ` on ${quotedNames.slice(0, namesMax).join(", ")}${more}`;
+	return ` on ${listWithMore(quotedNames, namesMax)}`;
 }

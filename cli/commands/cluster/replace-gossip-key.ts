@@ -4,6 +4,7 @@ import { keyReference } from "../../../lib/crypto/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import { listWithMore } from "../../../lib/text/lists.ts";
 
 /** The maximum number of polls while waiting for all agents to have the new key. */
 const pollsMax = 30;
@@ -90,8 +91,7 @@ async function findReasonToUseGossip({ agent, catalog, membership }: Client): Pr
 	];
 	if (outdatedNames.length === 0) return undefined;
 
-	const more = outdatedNames.length > namesMax ? ` and ${outdatedNames.length - namesMax} more` : "";
-	return `these agents run Consul or disco 0.1.0: ${outdatedNames.slice(0, namesMax).join(", ")}${more}`;
+	return `these agents run Consul or disco 0.1.0: ${listWithMore(outdatedNames, namesMax)}`;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { networkInterfaces } from "node:os";
+import { isLoopbackHost } from "../../../lib/net/loopback.ts";
 import { hasListener } from "./listeners.ts";
 
 const gossipPort = 8301;
@@ -34,6 +35,6 @@ export async function findPortConflict(httpAddress: string): Promise<string | un
 }
 
 function isLocalAddress(host: string): boolean {
-	if (host === "localhost" || host.startsWith("127.") || host === "::1") return true;
+	if (isLoopbackHost(host)) return true;
 	return Object.values(networkInterfaces()).some((all) => (all ?? []).some(({ address }) => address === host));
 }

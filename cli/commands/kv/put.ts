@@ -1,6 +1,6 @@
-import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { fromBase64 } from "../../../lib/formats/kv-export.ts";
+import { shellWord } from "../../../lib/text/shell.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";

@@ -1,5 +1,5 @@
-import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { shellWord } from "../../../lib/text/shell.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { historyAdvice, readKvRevisions } from "./log.ts";

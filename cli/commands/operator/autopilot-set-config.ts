@@ -1,3 +1,4 @@
+import { omitUndefined } from "../../../lib/collections/omit-undefined.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
@@ -93,8 +94,4 @@ function parseBooleanFlag(flag: string, text: string | undefined): boolean | und
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag} must be true or false (got "${text}")`);
 	}
 	return text === "true";
-}
-
-function omitUndefined(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

@@ -9,8 +9,8 @@ import {
 } from "../../../agent/config/index.ts";
 import { toApiCheck, toApiService } from "../../../agent/registration/index.ts";
 import type { AgentCheckRegistration, AgentServiceRegistration } from "../../../lib/api/index.ts";
-import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { shellWord } from "../../../lib/text/shell.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
 
 /** A service from a file, with its token. */

@@ -1,6 +1,7 @@
 import { policyTemplates } from "../../../agent/security/policy/index.ts";
 import { consulInternalRecords, consulRecordsRestored } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
+import { listWithMore } from "../../../lib/text/lists.ts";
 import { consulRecords } from "./consul-records.ts";
 import { isDiscoState } from "./state-records.ts";
 
@@ -44,10 +45,10 @@ export function findUnusableRecords(state: Uint8Array): readonly UnusableRecord[
 		}
 	}
 
-	return [...recordsByCause.values()].map(({ cause, names }) => {
-		const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
-		return { ...cause, text: `${cause.text}: ${names.slice(0, namesMax).join(", ")}${more}` };
-	});
+	return [...recordsByCause.values()].map(({ cause, names }) => ({
+		...cause,
+		text: `${cause.text}: ${listWithMore(names, namesMax)}`,
+	}));
 }
 
 /**

@@ -1,11 +1,12 @@
 import type { LostServer, Problem } from "../../../lib/api/index.ts";
 import { removalCommand } from "../../../lib/api/verdict/finding.ts";
+import { listWithOthers } from "../../../lib/text/lists.ts";
 import { oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
 import { formatAge } from "./age.ts";
 
 const label = "LOST  ";
-const namesMax = 10;
+const namesMax = 11;
 
 /** Returns the line that says when a server was lost, which means that it failed and was removed from the cluster. */
 export function formatLostServer(
@@ -29,7 +30,7 @@ export function formatLostServers(
 
 	const names = lost.map(({ Name }) => oneLine(Name));
 	const advice = [
-		`${hasNoSpare ? "The cluster stops if another server fails. " : ""}Start ${formatList(names)} again.`,
+		`${hasNoSpare ? "The cluster stops if another server fails. " : ""}Start ${listWithOthers(names, namesMax)} again.`,
 		'Or add a replacement ("disco cluster token create server", or -server -retry-join in an open cluster), and then run',
 		...names.map((name) => `${removalCommand(name)}.`),
 	];
@@ -53,15 +54,8 @@ export function formatDegradedByLoss(
 			const names = serviceProblems
 				.filter(({ Subject, IsDetail }) => IsDetail && Services.includes(Subject.Name))
 				.map(({ Subject }) => Subject.Name);
-			const text = `Losing ${Name} ${hasTable ? "also " : ""}degrades ${formatList(names)}.`;
+			const text = `Losing ${Name} ${hasTable ? "also " : ""}degrades ${listWithOthers(names, namesMax)}.`;
 			return names.length === 0 ? "" : wrapText(oneLine(text), { indent: "", width });
 		})
 		.join("");
-}
-
-/** Joins names as `a, b and c`. A long list is cut short with `and N others`, where N is at least 2. */
-function formatList(names: readonly string[]): string {
-	const listed =
-		names.length > namesMax + 1 ? [...names.slice(0, namesMax), `${names.length - namesMax} others`] : names;
-	return listed.length < 2 ? listed.join("") : `${listed.slice(0, -1).join(", ")} and ${listed.at(-1)}`;
 }

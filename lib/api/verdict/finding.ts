@@ -1,5 +1,5 @@
+import { shellWord } from "../../text/shell.ts";
 import type { Problem, ProblemCode } from "../problems.ts";
-import { shellWord } from "./shell-word.ts";
 
 /**
  * A problem as a rule returns it. `buildVerdict` completes it: `Subject` defaults to the cluster, and `Since` to the

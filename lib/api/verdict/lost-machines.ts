@@ -4,6 +4,7 @@
  */
 
 import { shortInstanceName } from "../../catalog/instance-name.ts";
+import { listWithOthers } from "../../text/lists.ts";
 import type { MergedRoute } from "../index.ts";
 import type { Facts } from "./facts.ts";
 import { type Finding, lostMachineCodes } from "./finding.ts";
@@ -72,7 +73,9 @@ export function describeSitesDown(machines: readonly string[], facts: Facts): st
 	// People know their sites by the public addresses, so the TCP routes come last.
 	const isTcp = (address: string) => Number(address.startsWith("tcp://"));
 	const addresses = [...new Set(down.map(({ Address }) => Address))].sort((a, b) => isTcp(a) - isTcp(b));
-	return addresses.length === 0 ? undefined : `${listNames(addresses)} ${addresses.length === 1 ? "is" : "are"} down`;
+	return addresses.length === 0
+		? undefined
+		: `${listWithOthers(addresses, namesMax)} ${addresses.length === 1 ? "is" : "are"} down`;
 }
 
 /** Adds the sites that are down to a problem that reports lost machines. Without a quorum, that is `no-leader`. */
@@ -87,11 +90,7 @@ export function withSitesDown(finding: Finding, lost: readonly string[], facts: 
 
 /** Returns a clause such as "machines m2 and m3 are lost". */
 export function describeLoss(machines: readonly string[]): string {
-	return machines.length === 1 ? `machine ${machines[0]} is lost` : `machines ${listNames(machines)} are lost`;
-}
-
-function listNames(names: readonly string[]): string {
-	const listed =
-		names.length > namesMax ? [...names.slice(0, namesMax - 1), `${names.length - namesMax + 1} others`] : names;
-	return [listed.slice(0, -1).join(", "), listed.at(-1)].filter(Boolean).join(" and ");
+	return machines.length === 1
+		? `machine ${machines[0]} is lost`
+		: `machines ${listWithOthers(machines, namesMax)} are lost`;
 }

@@ -1,5 +1,5 @@
+import { shellWord } from "../../text/shell.ts";
 import { oneLine } from "./one-line.ts";
-import { shellWord } from "./shell-word.ts";
 
 /** The subcommands of `disco services`. A service with one of these names must be preceded by `--`. */
 export const reservedWords: readonly string[] = ["deregister", "help", "list", "register"];

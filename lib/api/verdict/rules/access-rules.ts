@@ -1,6 +1,6 @@
 import type { Facts } from "../facts.ts";
 import { type Finding, failure, warning } from "../finding.ts";
-import { isLoopback, isPublic, isWildcard } from "./addresses.ts";
+import { isLoopbackOrSocket, isPublic, isWildcard } from "./addresses.ts";
 
 /** Rules that detect an HTTP API that other machines can misuse without a token. */
 export const accessRules: readonly ((facts: Facts) => readonly Finding[])[] = [
@@ -48,7 +48,9 @@ function findPublicApi(facts: Facts): readonly Finding[] {
 
 /** Returns whether other machines may write without a token. */
 function allowsAnonymousWrites({ httpAddresses, deniesByDefault, writersAllowed }: Facts): boolean {
-	return !deniesByDefault && writersAllowed.length === 0 && httpAddresses.some((address) => !isLoopback(address));
+	return (
+		!deniesByDefault && writersAllowed.length === 0 && httpAddresses.some((address) => !isLoopbackOrSocket(address))
+	);
 }
 
 /**

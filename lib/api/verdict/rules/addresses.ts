@@ -1,13 +1,12 @@
-import { BlockList, isIP, isIPv6 } from "node:net";
+import { BlockList, isIP } from "node:net";
+import { isLoopbackHost } from "../../../net/loopback.ts";
 
 /**
  * Returns whether only this machine can reach the address. Accepts `127.0.0.1`, `tcp://127.0.0.1:8500` and `unix://`
  * paths.
  */
-export function isLoopback(address: string): boolean {
-	if (address.startsWith("unix://")) return true;
-	const host = parseHost(address);
-	return isIPv6(host) ? host === "::1" : host.startsWith("127.") || host === "localhost";
+export function isLoopbackOrSocket(address: string): boolean {
+	return address.startsWith("unix://") || isLoopbackHost(parseHost(address));
 }
 
 /** Returns whether the address stands for every address of the machine. */

@@ -1,10 +1,10 @@
 import type { Coverage, ProjectCoverage } from "../../../catalog/coverage.ts";
 import { deploymentKey } from "../../../catalog/deployments.ts";
 import { groupBy } from "../../../collections/group-by.ts";
+import { shellWord } from "../../../text/shell.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
 import { findLeftBehind, hasOwnSettings, listReportedContainers, type PlacedContainer } from "../left-behind.ts";
-import { shellWord } from "../shell-word.ts";
 
 /** The maximum number of services that a message lists. */
 const namesMax = 5;

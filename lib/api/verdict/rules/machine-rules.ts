@@ -1,8 +1,8 @@
+import { shellWord } from "../../../text/shell.ts";
 import { freeBytesMin } from "../../index.ts";
 import type { Facts } from "../facts.ts";
 import { type Finding, failure, warning } from "../finding.ts";
 import type { CertificateFact } from "../machine/certificates.ts";
-import { shellWord } from "../shell-word.ts";
 import { announcesFullDisk, diskAdvice } from "./condition-rules.ts";
 
 /** A disk with fewer free inodes than this counts as nearly full. */

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../../duration.ts";
+import { shellWord } from "../../../text/shell.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, joinHint, removalCommand, warning } from "../finding.ts";
-import { shellWord } from "../shell-word.ts";
-import { isLoopback } from "./addresses.ts";
+import { isLoopbackOrSocket } from "./addresses.ts";
 import { actionableJoinFailure, requiredServerCount } from "./server-rules.ts";
 import { readBuildVersion, upgradeAdvice } from "./versions.ts";
 
@@ -101,9 +101,9 @@ function findDuplicateIds({ members }: Facts): readonly Finding[] {
 
 /** Reports that the agent advertises a loopback address, although some members run on other machines. */
 function findAdvertisedLoopback({ advertiseAddress, isDev, members }: Facts): readonly Finding[] {
-	if (isDev || !isLoopback(advertiseAddress)) return [];
+	if (isDev || !isLoopbackOrSocket(advertiseAddress)) return [];
 
-	const hasRemoteMember = members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopback(Addr));
+	const hasRemoteMember = members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopbackOrSocket(Addr));
 	if (!hasRemoteMember) return [];
 
 	return [

@@ -1,7 +1,7 @@
 import { unconnectedKeys } from "../../../catalog/unconnected-network.ts";
+import { shellWord } from "../../../text/shell.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure } from "../finding.ts";
-import { shellWord } from "../shell-word.ts";
 
 /** Rules about Docker's networks. */
 export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Finding[])[] = [

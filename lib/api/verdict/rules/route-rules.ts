@@ -1,8 +1,9 @@
+import { listWithMore } from "../../../text/lists.ts";
+import { shellWord } from "../../../text/shell.ts";
 import { isCrashCode } from "../../consumers.ts";
 import type { MergedRoute } from "../../routes.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
-import { shellWord } from "../shell-word.ts";
 import { certificateProblems } from "./machine-rules.ts";
 import { isToolStarting } from "./tool-rules.ts";
 
@@ -111,9 +112,8 @@ function findUnreportedRoutes(facts: Facts, nowMs: number): readonly Finding[] {
 	const missing = summaries.filter(({ Name, HasRoutes }) => HasRoutes === true && !reported.has(Name.toLowerCase()));
 	if (missing.length === 0) return [];
 
-	const names = missing.slice(0, namesMax).map(({ Name }) => Name);
-	const more = missing.length > namesMax ? ` and ${missing.length - namesMax} more` : "";
-	const services = `${missing.length === 1 ? "service" : "services"} ${names.join(", ")}${more}`;
+	const names = missing.map(({ Name }) => Name);
+	const services = `${missing.length === 1 ? "service" : "services"} ${listWithMore(names, namesMax)}`;
 
 	if (balancers.length > 0) {
 		const advice = "if this persists, check the balancer's log, and make sure that its token can read these services";

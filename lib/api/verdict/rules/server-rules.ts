@@ -1,7 +1,7 @@
+import { shellWord } from "../../../text/shell.ts";
 import { readIncarnation } from "../../incarnation.ts";
 import type { Facts, ServerFact } from "../facts.ts";
 import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
-import { shellWord } from "../shell-word.ts";
 import { findAgentIncarnation } from "./backup-rules.ts";
 import { describeNoLeaderOnEtcd } from "./etcd-rules.ts";
 import { findLostServers, findUnknownServers } from "./lost-servers.ts";

@@ -1,11 +1,11 @@
 import { shortInstanceName } from "../../../catalog/instance-name.ts";
+import { shellWord } from "../../../text/shell.ts";
 import { isMaintenanceCheck, type ProblemCode } from "../../index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 import { hideSecrets } from "../hide-secrets.ts";
 import { hasInstanceCounts } from "../service-rows.ts";
-import { shellWord } from "../shell-word.ts";
-import { isLoopback } from "./addresses.ts";
+import { isLoopbackOrSocket } from "./addresses.ts";
 
 type Check = Facts["unhealthy"][number];
 
@@ -126,7 +126,7 @@ function findDuplicateInstances({ nodes }: Facts): readonly Finding[] {
 			.filter(({ port }) => port > 0)
 			.map(({ id, name, address, port }): [string, string] => {
 				// A loopback address refers to a different machine on each node, so the node is part of the endpoint.
-				const nodeSuffix = isLoopback(address) ? ` of node ${each.node}` : "";
+				const nodeSuffix = isLoopbackOrSocket(address) ? ` of node ${each.node}` : "";
 				const endpoint = `${name} ${address || each.address}:${port}${nodeSuffix}`;
 				return [endpoint, `${each.node}/${id}`];
 			}),
