@@ -4,7 +4,10 @@ import type { ConfigLayer, ConsulLayer, SslLayer } from "./layer.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Returns the settings from environment variables. Flags and files override them (RUNNER.md "Configuration"). */
+/**
+ * Returns the settings from environment variables. Flags and files override them (test/conformance/template/RUNNER.md
+ * "Configuration").
+ */
 export function environmentLayer(variables: Variables): ConfigLayer {
 	const firstNonEmpty = (...names: readonly string[]) => names.map((name) => variables[name]).find((value) => value);
 	// Returns an object to spread, which is empty if the value is not set.

@@ -45,9 +45,9 @@ type RunMode = Pick<
 >;
 
 /**
- * Validates the merged settings from files, flags and the environment, and fills in all defaults (RUNNER.md "Flags",
- * "Configuration"). `mode.compat` selects consul-template's behavior and defaults. Errors: `LOG_LEVEL_UNKNOWN`,
- * `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `ENGINE_UNKNOWN`, `CONFIG_UNSUPPORTED`.
+ * Validates the merged settings from files, flags and the environment, and fills in all defaults
+ * (test/conformance/template/RUNNER.md "Flags", "Configuration"). `mode.compat` selects consul-template's behavior and
+ * defaults. Errors: `LOG_LEVEL_UNKNOWN`, `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `ENGINE_UNKNOWN`, `CONFIG_UNSUPPORTED`.
  */
 export function finalizeConfig(layer: ConfigLayer, mode: RunMode): RuntimeConfig {
 	const logLevel = parseLogLevel(layer.logLevel ?? (mode.compat ? "WARN" : "INFO"));
@@ -288,7 +288,7 @@ function templateConfig(layer: TemplateLayer, topLevel: ConfigLayer, mode: RunMo
 	const wait = mode.once ? undefined : resolveWaitConfig(layer.wait);
 
 	// `-template-error-fatal` overrides the setting of every template. In compatibility mode, errors are fatal by
-	// default, as in consul-template (RUNNER.md).
+	// default, as in consul-template (test/conformance/template/RUNNER.md).
 	const errorFatal = topLevel.templateErrorFatal ?? layer.errorFatal ?? (mode.compat ? true : undefined);
 
 	if (layer.prune === true && layer.forEach === undefined) {
@@ -361,7 +361,8 @@ function limitsConfig(layer: TemplateLayer): LimitsConfig {
 
 /**
  * Returns what to do after a failure. By default, a file that fails `verify` is rolled back. Without `verify` the file
- * is kept, because a failing command alone does not prove that the file is wrong (RUNNER.md "Commands").
+ * is kept, because a failing command alone does not prove that the file is wrong (test/conformance/template/RUNNER.md
+ * "Commands").
  */
 function resolveOnFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: string): OnFail {
 	const action = layer.onFail ?? (layer.verify === undefined ? "keep" : "rollback");
@@ -430,7 +431,7 @@ function groupConfig(layer: GroupLayer, topLevel: ConfigLayer, mode: RunMode): G
 
 /**
  * Returns the template language: `engine` if it is set, or else the one that the source's file extension implies
- * (HANDLEBARS.md).
+ * (test/conformance/template/HANDLEBARS.md).
  */
 function resolveEngine(layer: TemplateLayer): TemplateConfig["engine"] {
 	if (layer.engine === undefined) return /\.(?:hbs|handlebars)$/.test(layer.source ?? "") ? "handlebars" : "go";

@@ -17,7 +17,7 @@ const int = (usage: string) => ({ kind: "int", usage, placeholder: "number" }) a
 const duration = (usage: string) => ({ kind: "duration", usage, placeholder: "duration" }) as const;
 const list = (usage: string, placeholder: string) => ({ kind: "list", usage, placeholder }) as const;
 
-/** The options of disco-template (RUNNER.md "Flags"). */
+/** The options of disco-template (test/conformance/template/RUNNER.md "Flags"). */
 export const optionSpecs = {
 	template: list("Template, its destination and a command to run after changes; can be repeated", "SRC:DST:CMD"),
 	check: list(

@@ -48,8 +48,8 @@ export interface Dependency {
 	/** Name in logs, which is the same as in consul-template: `health.service(api|passing)`, `kv.block(app/name)`. */
 	readonly id: string;
 	/**
-	 * Set if a failed read is not retried, for example because a missing file does not come back by itself (RUNNER.md
-	 * "Retries").
+	 * Set if a failed read is not retried, for example because a missing file does not come back by itself
+	 * (test/conformance/template/RUNNER.md "Retries").
 	 */
 	readonly noRetry?: true;
 	/**

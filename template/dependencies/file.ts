@@ -7,7 +7,7 @@ import type { Dependency } from "./dependency.ts";
 import { pollingFetch } from "./poll.ts";
 import { resolveInsideSandbox } from "./sandbox.ts";
 
-/** How often to check the file (RUNNER.md "Queries"). */
+/** How often to check the file (test/conformance/template/RUNNER.md "Queries"). */
 const pollMs = 2_000;
 
 /**

@@ -1,9 +1,9 @@
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
- * The parts from which the arguments of template functions are built (FUNCTIONS.md "API functions"), as regular
- * expressions with one named group each. For example, `blue.web@dc2|passing` consists of a tag, a service name, a
- * datacenter and a filter.
+ * The parts from which the arguments of template functions are built (test/conformance/template/FUNCTIONS.md "API
+ * functions"), as regular expressions with one named group each. For example, `blue.web@dc2|passing` consists of a tag,
+ * a service name, a datacenter and a filter.
  */
 export const argumentSyntax = {
 	query: String.raw`(?:\?(?<query>[\w\-=&]+))?`,

@@ -1,4 +1,7 @@
-/** The values that the API functions return to templates, with the field names of FUNCTIONS.md. */
+/**
+ * The values that the API functions return to templates, with the field names of
+ * test/conformance/template/FUNCTIONS.md.
+ */
 
 /** An element of the lists from `ls`, `tree`, `safeLs` and `safeTree`. */
 export interface KeyPairRecord {

@@ -102,7 +102,7 @@ const printablePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
  * Returns the functions whose values come from the agent or a file. Until the data has arrived, they return
- * placeholders such as `""` or an empty list (the "neutral values" in FUNCTIONS.md).
+ * placeholders such as `""` or an empty list (the "neutral values" in test/conformance/template/FUNCTIONS.md).
  */
 export function apiFunctions(context: FunctionContext): FunctionFamily {
 	/**

@@ -11,7 +11,10 @@ export interface FunctionContext {
 	 * returns undefined.
 	 */
 	readonly data: (dependency: Dependency) => unknown;
-	/** The program's environment variables, plus those that hold the agent's address (FUNCTIONS.md `env`). */
+	/**
+	 * The program's environment variables, plus those that hold the agent's address
+	 * (test/conformance/template/FUNCTIONS.md `env`).
+	 */
 	readonly environment: Readonly<Record<string, string | undefined>>;
 	/**
 	 * Returns the dependency for the server lines of a HAProxy backend in the file `destination`. Error:

@@ -1,6 +1,6 @@
 /**
- * Implements consul-template's functions (FUNCTIONS.md), with one file per group. Each function is either pure or uses
- * a context.
+ * Implements consul-template's functions (test/conformance/template/FUNCTIONS.md), with one file per group. Each
+ * function is either pure or uses a context.
  */
 
 export { isReadFunction } from "./api.ts";

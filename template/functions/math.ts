@@ -15,7 +15,7 @@ import { numberValue, typeName } from "./values.ts";
 
 /**
  * Arithmetic functions. They take their arguments as `b a` and compute `a op b`, so that `10 | subtract 3` is 7
- * (FUNCTIONS.md "Math").
+ * (test/conformance/template/FUNCTIONS.md "Math").
  */
 export const mathFunctions: FunctionFamily = {
 	add: arithmetic("add", { integer: (a, b) => a + b, float: (a, b) => a + b }),

@@ -21,7 +21,8 @@ const builtInHelpers = ["if", "unless", "each", "with", "lookup", "log"];
 const shadowedFunctions = new Set(["with", "if"]);
 
 /**
- * Loads a Handlebars template, with the functions of Go templates available as helpers (HANDLEBARS.md).
+ * Loads a Handlebars template, with the functions of Go templates available as helpers
+ * (test/conformance/template/HANDLEBARS.md).
  *
  * Error: `TEMPLATE_PARSE` (`SOURCE: parse: template: :LINE: REASON`). Executions can fail with `TEMPLATE_EXECUTE`.
  */

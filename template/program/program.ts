@@ -78,7 +78,7 @@ const balancerHeapFlag = isNode20 ? slowGrowthFlag : "--optimize-for-size";
  */
 const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", "--no-parallel-scavenge", ...safeExitFlags];
 
-/** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
+/** Runs the whole program and resolves with its exit status (test/conformance/template/RUNNER.md "Exit codes"). */
 export async function runProgram(args: readonly string[], plugin: BalancerPlugin): Promise<number> {
 	const [commandName = "", ...commandArgs] = args;
 	const command = Object.hasOwn(commands, commandName) ? commands[commandName as keyof typeof commands] : undefined;

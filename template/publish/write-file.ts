@@ -57,8 +57,8 @@ export interface PreparedFile {
 }
 
 /**
- * Replaces the destination atomically, unless it already has the desired content and owner (RUNNER.md "Writing"). With
- * `dry`, nothing is changed. Errors: those of `prepareFile`.
+ * Replaces the destination atomically, unless it already has the desired content and owner
+ * (test/conformance/template/RUNNER.md "Writing"). With `dry`, nothing is changed. Errors: those of `prepareFile`.
  */
 export async function writeRendered(
 	settings: WriteSettings,

@@ -84,7 +84,7 @@ function tlsOptions({ tls }: ConsulConfig): Pick<ClientOptions, "tlsEnabled" | "
 
 /**
  * Returns the environment variables that pass the agent's address and credentials to commands, the supervised program
- * and `env` (RUNNER.md "Commands").
+ * and `env` (test/conformance/template/RUNNER.md "Commands").
  */
 function agentVariables(config: ConsulConfig): Readonly<Record<string, string>> {
 	return {

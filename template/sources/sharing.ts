@@ -13,9 +13,9 @@ import type { DedupConfig, TemplateConfig } from "../config/index.ts";
 export type SharedData = ReadonlyMap<string, unknown>;
 
 /**
- * Implements deduplication (RUNNER.md). When several programs have the same template, only one of them, the leader,
- * queries the agent for its data. The leader stores the data under a key that it has locked, and the other programs
- * watch only that key.
+ * Implements deduplication (test/conformance/template/RUNNER.md). When several programs have the same template, only
+ * one of them, the leader, queries the agent for its data. The leader stores the data under a key that it has locked,
+ * and the other programs watch only that key.
  */
 export interface Sharing {
 	/** Returns whether this program is the leader for the template at `position`, and therefore queries its data. */

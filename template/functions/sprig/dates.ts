@@ -33,7 +33,10 @@ const types = { "time.Time": timeType };
 /** Go's zero time: midnight on January 1 of year 1. */
 const zeroTimeMs = -62_135_596_800_000;
 
-/** Returns the functions for times and durations. They do not include sprig's `now` and `date` (see FUNCTIONS.md). */
+/**
+ * Returns the functions for times and durations. They do not include sprig's `now` and `date` (see
+ * test/conformance/template/FUNCTIONS.md).
+ */
 export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 	const toDate = goFunc("func(string, string) (time.Time, error)", parseTimeOrThrow, types);
 	const modify = goFunc(

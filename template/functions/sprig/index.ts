@@ -1,6 +1,6 @@
 /**
- * The functions of the Go library sprig 3.3 (FUNCTIONS.md "Sprig"), which templates call with the prefix `sprig_`. Only
- * sprig's "hermetic" set is included, which leaves out functions such as `env` and `now`.
+ * The functions of the Go library sprig 3.3 (test/conformance/template/FUNCTIONS.md "Sprig"), which templates call with
+ * the prefix `sprig_`. Only sprig's "hermetic" set is included, which leaves out functions such as `env` and `now`.
  */
 import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { sprigCertificateFunctions } from "./certificates.ts";
