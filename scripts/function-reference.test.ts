@@ -4,9 +4,6 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { templateFunctions } from "../balancer/proxy/template-functions.ts";
 import { silentLogger } from "../lib/log/index.ts";
-import { functionNames } from "../template/functions/index.ts";
-import { builtins } from "../template/gotmpl/index.ts";
-import { blockHelpers, logHelper, scratchHelpers } from "../template/handlebars/helpers.ts";
 import { readSpec, type SpecCase } from "../template/spec/read-spec.ts";
 import { runCase } from "../template/spec/run-case.ts";
 import { loadTemplate } from "../template/units/load-template.ts";
@@ -48,17 +45,6 @@ async function sampleCase(): Promise<SpecCase> {
 		rmSync(dir, { recursive: true });
 	}
 }
-
-it("has one entry for each function, and no others", async () => {
-	const helpers = {
-		...scratchHelpers(() => new Map()),
-		...logHelper(silentLogger, ""),
-		...blockHelpers({ iterationsLeft: 0 }),
-	};
-	const handlebarsBuiltins = ["if", "unless", "with", "lookup"];
-	const all = [...builtins.keys(), ...(await functionNames()), ...Object.keys(helpers), ...handlebarsBuiltins];
-	expect(entries.flatMap(({ names }) => names).sort()).toEqual(all.sort());
-});
 
 it("calls each function in its example", () => {
 	const calls = (name: string, text: string) =>

@@ -20,3 +20,29 @@ test.each([
 	await backend.register(service);
 	expect(statuses).toEqual([expected, undefined]);
 });
+
+const changes = {
+	name: "other",
+	tags: ["a"],
+	meta: { a: "b" },
+	address: "10.0.0.1",
+	port: 81,
+	ipv6: { address: "fd00::1", port: 80 },
+	tagOverride: true,
+} as const;
+
+test.each(Object.entries(changes))("a service differs from its registration if its %s changes", async (key, value) => {
+	const services: Record<string, unknown> = {};
+	const agent = {
+		services: async () => services,
+		async registerService(body: { ID: string; Name: string }) {
+			services[body.ID] = { ...body, Service: body.Name };
+		},
+	};
+	const backend = createConsulBackend({ agent } as unknown as Client);
+	const changed = { ...registration("web", 80), [key]: value };
+
+	await backend.register(changed);
+	expect(await backend.list()).toEqual([backend.toRegistryEntry(changed)]);
+	expect(await backend.list()).not.toEqual([backend.toRegistryEntry(registration("web", 80))]);
+});

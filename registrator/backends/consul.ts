@@ -26,7 +26,8 @@ const watchMs = 300_000;
 export function createConsulBackend(client: Client, { isLongRunning } = { isLongRunning: false }): Backend {
 	/** The IDs of the checks that we may have registered, by service ID, so that obsolete ones can be removed. */
 	const checkIdsByService = new Map<string, readonly string[]>();
-	const toEntry = (fields: EntryFields, state: EntryState) => createEntry(fields, isLongRunning ? state : undefined);
+	const toEntry = (fields: EntryFields | EveryField<EntryFields>, state: EntryState) =>
+		createEntry(fields, isLongRunning ? state : undefined);
 
 	return {
 		name: `the agent at ${client.address}`,
@@ -169,7 +170,15 @@ function ignoreNotFound(error: unknown): void {
 	if (!isHttpStatus(error, 404)) throw error;
 }
 
-type EntryFields = Pick<WantedService, "id" | "name" | "tags" | "meta" | "address" | "port" | "ipv6" | "tagOverride">;
+/**
+ * The fields that are not compared with the agent's copy. It lists checks apart from their service, and never gets the
+ * other fields.
+ */
+type UncomparedField = "check" | "health" | "local" | "drainMs" | "innerPort" | "isDeclared" | "containerHostName";
+
+/** The compiler demands any other field of `WantedService` in `toEntryFields` and in the fingerprint. */
+type EntryFields = Omit<WantedService, UncomparedField>;
+type EveryField<Fields> = { readonly [Name in keyof Required<Fields>]: Fields[Name] };
 
 interface EntryState {
 	/**
@@ -181,19 +190,18 @@ interface EntryState {
 	readonly isConfirmed: boolean;
 }
 
-function toEntryFields(service: AgentService): EntryFields {
+function toEntryFields(service: AgentService): EveryField<EntryFields> {
 	const { ID: id, Service: name, Tags, Meta, Address: address, Port: port, TaggedAddresses } = service;
 
 	// The agent itself copies an IPv6 service address into the tagged addresses. Ignore such a copy, because we did not
 	// register it, and it would make the entry look changed.
 	const ipv6 = TaggedAddresses?.["lan_ipv6"];
-	const ipv6Field =
-		ipv6 === undefined || ipv6.Address === address ? {} : { ipv6: { address: ipv6.Address, port: ipv6.Port } };
+	const hasOwnIpv6 = ipv6 !== undefined && ipv6.Address !== address;
 
 	return {
 		...{ id, name, tags: Tags ?? [], meta: Meta ?? {}, address, port },
-		...ipv6Field,
-		...(service.EnableTagOverride === true ? { tagOverride: true } : {}),
+		ipv6: hasOwnIpv6 ? { address: ipv6.Address, port: ipv6.Port } : undefined,
+		tagOverride: service.EnableTagOverride === true ? true : undefined,
 	};
 }
 
@@ -201,14 +209,20 @@ function toEntryFields(service: AgentService): EntryFields {
  * Creates an entry. The fingerprint omits the tags if other programs may change them, and omits the container mark
  * unless `state` is given.
  */
-function createEntry(fields: EntryFields, state: EntryState | undefined): RegistryEntry {
+function createEntry(fields: EntryFields | EveryField<EntryFields>, state: EntryState | undefined): RegistryEntry {
 	const { id, name, tags, tagOverride, address, port, ipv6 } = fields;
 	const { [containerKey]: mark, ...meta } = fields.meta;
 
-	const sortedMeta = Object.entries(meta).sort(([a], [b]) => (a < b ? -1 : 1));
-	const ipv6Fields = ipv6 === undefined ? [] : [ipv6.address, ipv6.port];
+	const compared: Record<Exclude<keyof EntryFields, "id">, unknown> = {
+		name,
+		tags: tagOverride === true ? null : tags,
+		tagOverride,
+		meta: Object.entries(meta).sort(([a], [b]) => (a < b ? -1 : 1)),
+		address,
+		port,
+		ipv6: ipv6 && [ipv6.address, ipv6.port],
+	};
 	const stateFields = state === undefined ? [] : [mark, state.hasHealth, state.isConfirmed];
 
-	const compared = [name, tagOverride === true ? null : tags, sortedMeta, address, port, ...ipv6Fields, ...stateFields];
-	return { key: id, id, name, fingerprint: JSON.stringify(compared), mark };
+	return { key: id, id, name, fingerprint: JSON.stringify([...Object.values(compared), ...stateFields]), mark };
 }
