@@ -10,7 +10,7 @@
 #
 # INDEX (0-63, default 0) numbers bridges and namespaces, so that several engines can run. Needs root, dockerd,
 # iproute2.
-# DISCO_DOCKER chooses the engine (CONTRIBUTING.md): newest (the default) or old.
+# DISCO_DOCKER chooses the engine (docs/internals/testing.md): newest (the default) or old.
 # If DISCO_ENGINE_OWNER is a process ID, the engine is stopped when that process ends, even if it is killed.
 set -euo pipefail
 

@@ -5,7 +5,7 @@ import { delimiter, join } from "node:path";
 /** The directory in which `npm run tools` keeps what it builds. */
 export const toolsDir = process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools");
 
-/** The Docker engine that the tests use: `newest`, `29` or `old` (CONTRIBUTING.md). */
+/** The Docker engine that the tests use: `newest` or `old` (docs/internals/testing.md). */
 export const dockerVersion = process.env["DISCO_DOCKER"] ?? "newest";
 
 /**
