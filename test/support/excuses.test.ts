@@ -1,12 +1,16 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { knownIssues } from "./excuses.ts";
+import { documentedLimits, knownIssues } from "./excuses.ts";
 
-const rows = readFileSync("docs/reference/known-issues.md", "utf8").split("\n");
+const entries = readFileSync("docs/reference/known-issues.md", "utf8").match(/^- \*\*.+?\*\*/gm) ?? [];
 
 test.each(Object.entries(knownIssues))("the excuse '%s' has one entry in the known issues", (_, text) => {
-	expect(rows.filter((row) => row.split("|")[1]?.includes(text))).toHaveLength(1);
+	expect(entries.filter((entry) => entry.includes(text))).toHaveLength(1);
+});
+
+test.each(Object.entries(documentedLimits))("the excuse '%s' is a limit in the reference", (_, { page, text }) => {
+	expect(readFileSync(page, "utf8")).toContain(text);
 });
 
 // The compiler checks the excuses in code. A test that avoids a fault altogether names it in a comment.

@@ -1,27 +1,31 @@
-/** The faults that tests tolerate. Each text is a part of one entry in docs/reference/known-issues.md. */
+/** The faults that tests tolerate. Each text is a part of one bold sentence in docs/reference/known-issues.md. */
 export const knownIssues = {
-	"stop signal": "A few requests arrive after the stop signal",
-	"held during a reload": "Held requests get 503 if they begin to wait during a reload",
-	"held under other rules": "Held requests fail if the replacement has",
-	"held through two updates": "if a second update stops the starting replacement",
+	"stop signal": "A few requests get 502 when a container stops",
+	"held during a reload": "if it begins to wait for a container while HAProxy reloads",
+	"held under other rules": "Some waiting requests fail if the new container's route has other rules",
+	"held through two updates": "if a second update stops the new container",
 	"held during a crash": "if the balancer crashes or cannot change HAProxy",
-	"next owner of an address": "A request reaches another container",
+	"next owner of an address": "A request can reach the wrong container",
 	"Docker restarts": "A restart of Docker interrupts",
-	"handed back": "A request that meets a stopping container on another machine",
-	"lost machine": "Requests to a lost machine fail",
-	"broken page": "A version with one broken page",
+	"handed back": "if it reaches a container on another machine that is just stopping",
 	"killed stop-first": "A killed deployment can leave",
 	"short keep-alive": "A POST gets 502 if the application closes",
-	"HTTP/2 during a reload": "A reload refuses some HTTP/2 streams",
-	"old nginx": "A reload closes a kept connection just as",
+	"HTTP/2 during a reload": "A reload of HAProxy refuses some HTTP/2 requests",
+	"old nginx": "a reload can close a keep-alive connection just as",
 	"miscounted resets": "The number of resets",
 	"leader of two": "Removing the leader of two servers",
 } as const;
 
-/** The failures that no balancer can prevent. Every other excuse is a known issue. */
+/** The limits that tests tolerate. Each text is a part of the page that describes the limit. */
+export const documentedLimits = {
+	"lost machine": { page: "docs/reference/machines.md", text: "Requests to a machine that was just lost fail" },
+	"broken page": { page: "docs/reference/deploy.md", text: "If a version's probe works but another page is broken" },
+} as const;
+
+/** The failures that no balancer can prevent. Every other excuse is a known issue or a documented limit. */
 type Unavoidable = "in flight" | "no instance" | "entrance down";
 
-export type Excuse = Unavoidable | keyof typeof knownIssues;
+export type Excuse = Unavoidable | keyof typeof knownIssues | keyof typeof documentedLimits;
 
 const describe = (excuse: Excuse, count: number) =>
 	`excused ${count}: ${excuse}${excuse in knownIssues ? " (known issue)" : ""}`;
