@@ -21,6 +21,13 @@ it.each([
 	expect(comparison(unit, [disco], [peer])[2]).toBe(verdict);
 });
 
+it.each([
+	[0.1, "worse"],
+	[0.2, "5.0 times worse"],
+])("divides by %d only if the clock can resolve it", (peer, verdict) => {
+	expect(comparison("%", [1], [peer], 0.2)[2]).toBe(verdict);
+});
+
 it.each([[[]], [[1, Number.NaN]], [[Number.POSITIVE_INFINITY]], [[-1]]])("rejects the samples %j", (samples) => {
 	expect(() => figure("ms", samples)).toThrow("not a valid measurement");
 });
@@ -36,9 +43,7 @@ it("replaces only the tables of a page, and fails for a table or a marker that i
 });
 
 it.each([
-	["4,400/s (3,870-4,900)", "4,030/s (3,680-4,210)", "1.1 times better", "equal"],
-	["4,400/s (4,300-4,900)", "4,030/s (3,680-4,210)", "1.1 times better", "1.1 times better"],
-	["5 ms", "4 ms (3-6)", "1.3 times worse", "equal"],
+	["4,400/s (3,870-4,900)", "4,030/s (3,680-4,210)", "1.1 times better", "1.1 times better"],
 	["161 MB", "110 MB", "1.5 times worse", "1.5 times worse"],
 	["20 of 6,619 failed", "10 of 100 failed", undefined, "better"],
 	["0.8 %", "0.7 %", undefined, "worse"],

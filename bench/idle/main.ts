@@ -22,6 +22,8 @@ import { type ProcessSample, processTrees, pssMb, sampleProcesses } from "./proc
 
 const settleMs = 90_000;
 const measureMs = 1_000 * Number(process.env["BENCH_SECONDS"] ?? 60);
+/** Ten ticks of the kernel's CPU clock, in percent of a core. A ratio with a smaller divisor would be mostly rounding. */
+const shareMin = (100 * 100) / measureMs;
 const visitIntervalMs = 5_000;
 const containerCount = 10;
 const baseImage = "haproxy:3.2-trixie";
@@ -196,7 +198,7 @@ async function measure(setups: readonly Setup[]): Promise<void> {
 		disco.map((group) => {
 			const traefik = results.filter(({ isTraefik, isVisited }) => isTraefik && isVisited === group[0]?.isVisited);
 			const values = (some: typeof results) => some.map((each) => each[key]);
-			return [`${label}: ${group[0]?.name}`, ...comparison(unit, values(group), values(traefik))];
+			return [`${label}: ${group[0]?.name}`, ...comparison(unit, values(group), values(traefik), shareMin)];
 		}),
 	);
 	report({ name: "An idle machine", head: ["", "disco-edge", "Traefik with 10 routes", "disco is"], rows });

@@ -13,17 +13,26 @@ export function figure(unit: Unit, samples: readonly number[]): string {
 	return `${format(median)}${suffix}${range}`;
 }
 
-/** Returns three cells: disco's figure, the peer's, and the ratio of the two medians as they are printed. */
-export function comparison(unit: Unit, disco: readonly number[], peer: readonly number[]): [string, string, string] {
-	return [figure(unit, disco), figure(unit, peer), ratio(unit, summarize(disco).median, summarize(peer).median)];
+/**
+ * Returns three cells: disco's figure, the peer's, and the ratio of the two medians as they are printed. There is no
+ * ratio if a median is below `divisorMin`, which is too small for the clock to measure.
+ */
+export function comparison(
+	unit: Unit,
+	disco: readonly number[],
+	peer: readonly number[],
+	divisorMin = 0,
+): [string, string, string] {
+	const verdict = ratio(unit, summarize(disco).median, summarize(peer).median, divisorMin);
+	return [figure(unit, disco), figure(unit, peer), verdict];
 }
 
-function ratio(unit: Unit, disco: number, peer: number): string {
+function ratio(unit: Unit, disco: number, peer: number, divisorMin: number): string {
 	if (disco === peer) return "equal";
 
 	const isBetter = rates.includes(unit) ? disco > peer : disco < peer;
 	const verdict = isBetter ? "better" : "worse";
-	if (disco === 0 || peer === 0) return verdict;
+	if (disco === 0 || peer === 0 || Math.min(disco, peer) < divisorMin) return verdict;
 
 	const factor = Math.max(disco, peer) / Math.min(disco, peer);
 	const text = factor.toFixed(factor < 10 ? 1 : 0);

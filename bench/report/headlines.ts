@@ -41,7 +41,7 @@ const headlines: readonly Headline[] = [
 	},
 ];
 
-const rangePattern = / \(([\d,.]+)-([\d,.]+)\)$/;
+const rangePattern = / \([\d,.]+-[\d,.]+\)$/;
 
 /** Returns the README's table, which repeats rows of the other tables without their ranges. */
 export function headlineTable(tables: readonly Table[]): Table {
@@ -58,27 +58,16 @@ export function headlineTable(tables: readonly Table[]): Table {
 	return { name: "Headlines", head: ["", "disco", "peer", "disco is"], rows };
 }
 
-/**
- * Compares two cells. The README shows no ranges, so it calls figures equal if their ranges overlap. Tables without a
- * ratio have shares of failed requests.
- */
-export function judgeHeadline(disco: string, peer: string, ratio: string | undefined): string {
-	if (ratio === undefined) {
-		const difference = failedShare(disco) - failedShare(peer);
-		if (difference === 0) return "equal";
-		return difference < 0 ? "better" : "worse";
-	}
+/** Repeats the verdict of the benchmarks. Their tables without a verdict have shares of failed requests. */
+export function judgeHeadline(disco: string, peer: string, verdict: string | undefined): string {
+	if (verdict !== undefined) return verdict;
 
-	const [ours, theirs] = [rangeOf(disco), rangeOf(peer)];
-	return ours.min <= theirs.max && theirs.min <= ours.max ? "equal" : ratio;
+	const difference = failedShare(disco) - failedShare(peer);
+	if (difference === 0) return "equal";
+	return difference < 0 ? "better" : "worse";
 }
 
 const toNumber = (text: string) => Number.parseFloat(text.replaceAll(",", ""));
-
-function rangeOf(cell: string): { min: number; max: number } {
-	const [, min = cell, max = cell] = rangePattern.exec(cell) ?? [];
-	return { min: toNumber(min), max: toNumber(max) };
-}
 
 /** Reads `0.8 %` or `15 of 420 failed`. */
 function failedShare(cell: string): number {
