@@ -11,7 +11,7 @@ const path = dir === undefined ? ownPath : `${dir}/${require("node:path").basena
 const leaked = [];
 /** Keeps some memory, a file, ten descriptors, and a process that ends with this one. */
 function leak(bytes) {
-	leaked.push(new Array(bytes / 8).fill(0.5));
+	leaked.push(new Array(Math.ceil(bytes / 8)).fill(0.5));
 	for (let count = 0; count < 10; count++)
 		require("node:fs").openSync(`/tmp/leak-${process.pid}-${leaked.length}`, "w");
 	require("node:child_process").spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });
