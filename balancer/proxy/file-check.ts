@@ -19,19 +19,17 @@ interface Options {
  * Returns a function that validates a configuration with HAProxy or nginx, and returns the reason if it is rejected.
  * That reason is visible to other users, so the program's own message, which may quote a password, is only logged.
  */
-export function createConfigChecker({
-	config,
-	path,
-	environment,
-	log,
-}: Options): (text: string) => Promise<string | undefined> {
+export function createConfigChecker(
+	{ config, path, environment, log }: Options,
+	run = runCommand,
+): (text: string) => Promise<string | undefined> {
 	const { title, check } = builtIns[config.kind];
 	let lastLoggedMessage = "";
 
 	return async (text) => {
 		await writeFile(path, text, { mode: 0o600 });
 		try {
-			await runCommand({ argv: check(config.program, path) }, { environment, timeoutMs, capture: true });
+			await run({ argv: check(config.program, path) }, { environment, timeoutMs, capture: true });
 			return undefined;
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
