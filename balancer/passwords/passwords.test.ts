@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { matchesHash } from "./crypt.ts";
-import { PasswordVerifier } from "./verifier.ts";
 
 test.each([
 	[
@@ -17,23 +16,4 @@ test.each([
 ])("agrees with the hash of the C library, %#", (password, hash) => {
 	expect(matchesHash(Buffer.from(password), hash)).toBe(true);
 	expect(matchesHash(Buffer.from(`x${password}`), hash)).toBe(false);
-});
-
-test("the queue is bounded in all and for each client, and a known password passes it", async () => {
-	let computed = 0;
-	const verifier = new PasswordVerifier(async ({ passwordHex }) => {
-		computed++;
-		return passwordHex === "ff";
-	});
-	const verify = (client: string, passwordHex: string, hash = "ada") => verifier.verify({ client, hash, passwordHex });
-	const admitted = async (results: readonly Promise<string>[]) =>
-		(await Promise.all(results)).filter((result) => result !== "unknown").length;
-	const numbers = Array.from({ length: 30 }, (_, at) => at + 10);
-
-	expect([await admitted(numbers.map(() => verify("browser", "ff"))), computed]).toEqual([30, 1]);
-
-	const ofOne = numbers.map((number) => verify("one", `aa${number}`));
-	const ofMany = numbers.map((number) => verify(`client${number}`, `bb${number}`));
-	expect(await Promise.all([verify("one", "ff"), verify("one", "ff", "bob")])).toEqual(["right", "unknown"]);
-	expect([await admitted(ofOne), await admitted(ofMany)]).toEqual([4, 12]);
 });

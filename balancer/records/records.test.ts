@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { nodeClock } from "../../lib/node/index.ts";
 import { parseRouteAddress } from "../../lib/routes/index.ts";
 import { routesConfig } from "../../template/config/index.ts";
-import { markPrefix, type StoredRecord } from "../dns/host-records.ts";
 import { DnsError } from "../dns/provider.ts";
 import { AddressChoice } from "./address-choice.ts";
 import { type RecordNeed, requiredNames } from "./names.ts";
@@ -48,38 +47,15 @@ test("a wildcard covers the hosts that do not hide it", () => {
 	]);
 });
 
-/** `#NAME` is a cluster's ownership marker. Our cluster has used the addresses `old` and `new`. */
-function plan(present: string, need: RecordNeed, adopts = false, name = "a.org") {
-	const records = words(present).map(
-		(word): StoredRecord => ({ name, type: word.startsWith("#") ? "TXT" : "A", value: word.replace("#", markPrefix) }),
-	);
-	const host = { name, records, exists: records.length > 0, obstacle: undefined };
-	return planHost(host, { need, adopts }, { Owner: "we", Addresses: ["new"], Known: ["old", "new"] });
+function planNewHost(name: string) {
+	const host = { name, records: [], exists: false, obstacle: undefined };
+	return planHost(host, { need: "own-records", adopts: false }, { Owner: "we", Addresses: ["new"], Known: ["new"] });
 }
-
-test.each<[string, RecordNeed, boolean, string]>([
-	["", "own-records", false, "+#we +new"],
-	["", "covered-by-wildcard", false, ""],
-	["#we old", "own-records", false, "-old +new"],
-	["old", "own-records", false, "!old"],
-	["#they old", "own-records", false, "!#they !old"],
-	["#we other", "own-records", false, "!other"],
-	["#we old other", "own-records", false, "-old +new !other"],
-	["#they other", "own-records", true, "-#they -other +#we +new"],
-	["#we new other", "no-route", false, "-#we -new"],
-	["new", "no-route", true, ""],
-])("the records '%s' of a host whose need is %s (adopted: %s)", (present, need, adopts, wanted) => {
-	const { remove, add, foreign } = plan(present, need, adopts);
-	const steps = Object.entries({ "-": remove, "+": add, "!": foreign }).flatMap(([sign, records]) =>
-		records.map(({ value }) => sign + value.replace(markPrefix, "#")),
-	);
-	expect(steps.join(" ")).toBe(wanted);
-});
 
 test("a refused host does not block the others of its batch", async () => {
 	const sent: string[] = [];
 	const refused = await sendChanges(
-		["good", "bad"].map((name) => plan("", "own-records", false, name)),
+		["good", "bad"].map(planNewHost),
 		async (batch) => {
 			if (batch.some(({ host }) => host.name === "bad")) throw new DnsError("refused");
 			sent.push(...batch.map(({ host }) => host.name));

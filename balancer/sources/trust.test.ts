@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ContainerService } from "../../lib/catalog/container-instances.ts";
-import type { RouteInstance } from "../routes/instance.ts";
+import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { readSavedRoutes, saveRoutes } from "./saved.ts";
 import { applyAddressTrust } from "./trust.ts";
 
@@ -17,6 +17,9 @@ const running: ContainerService = {
 	...{ id: plain.ID, name: "shop", address: "172.17.0.3", port: 80 },
 	...{ meta: container.Meta, tags: [], status: "passing" },
 };
+const started: RouteInstance = { ...container, HasStarted: true };
+const starting = { status: "critical", isStarting: true } as const;
+const withoutTags = { tags: undefined } as unknown as Partial<ContainerService>;
 const placeOf = ({ Status, Address }: RouteInstance) => (Status === "critical" ? "nowhere" : `${Address} ${Status}`);
 
 test.each<[string, RouteInstance, boolean, string]>([
@@ -41,6 +44,14 @@ test.each<[string, RouteInstance, Partial<ContainerService> | undefined, string]
 	["has a successor with an allow list", container, { meta: { ...labels, route_allow: "10.0.0.0/8" } }, "nowhere"],
 	["has a successor with other tags", container, { tags: ["urlprefix-/"] }, "nowhere"],
 	["has a successor of another service", container, { name: "admin" }, "nowhere"],
+	["has a successor without its route", container, { meta: {} }, "nowhere"],
+	["has a successor with another route", container, { meta: { route: "admin.test" } }, "nowhere"],
+	["has tags that other programs may change", { ...container, Tags: ["primary"] }, withoutTags, "172.17.0.3 passing"],
+	["has no address of its own", container, { address: "" }, "172.17.0.2 passing"],
+	["is starting", container, starting, "nowhere"],
+	["is starting, and has passed the deployment's check", started, starting, "172.17.0.3 passing"],
+	["is paused after it has passed the deployment's check", started, { status: "critical" }, "nowhere"],
+	["has a warning in the catalog", { ...container, Status: "warning" }, {}, "172.17.0.3 warning"],
 	["has an ID of its own", { ...container, ID: "shop" }, undefined, "nowhere"],
 ])("a container of this machine that %s", (_, instance, change, expected) => {
 	const services = new Map(change && [[running.id, { ...running, ...change }]]);
@@ -78,4 +89,46 @@ test("a failed agent takes out only the containers that neither Docker nor a wor
 		(evidence) => applyAddressTrust(instance, { local: undefined, mayBeStale: false, ...evidence }).Status,
 	);
 	expect(statuses).toEqual(["passing", "passing", "critical"]);
+});
+
+test.each<[string, RouteInstance]>([
+	["was registered by hand", { ...plain, ID: "shop" }],
+	["belongs to another registrator", { ...container, Meta: { ...labels, disco_container: "other:shop" } }],
+])("an instance of this machine that %s is not compared with Docker", (_, instance) => {
+	const local = { node: "m1", services: new Map() };
+
+	expect(applyAddressTrust(instance, { local, mayBeStale: false })).toStrictEqual(instance);
+});
+
+test("Docker does not vouch for another machine's instance that has the same ID", () => {
+	const local = { node: "m1", services: new Map([[running.id, running]]) };
+
+	expect(placeOf(applyAddressTrust({ ...container, Node: "m2" }, { local, mayBeStale: true }))).toBe("nowhere");
+});
+
+test.each([
+	["", "State of the container"],
+	["HTTP check", "HTTP check"],
+])("Docker's port and status replace the catalog's, and the failing check is named: %j", (Failing, expected) => {
+	const local = {
+		node: "m1",
+		services: new Map([[running.id, { ...running, port: 81, status: "critical" as const }]]),
+	};
+	const instance = applyAddressTrust({ ...container, Failing }, { local, mayBeStale: false });
+
+	expect(instance).toMatchObject({ Port: 81, Status: "critical", Failing: expected });
+});
+
+test.each<[InstanceLink, string]>([
+	[{ way: "linked", name: "m1", address: "10.0.0.1", port: 8303, tls: "" }, "172.17.0.2 passing"],
+	[{ way: "published" }, "nowhere"],
+	[{ way: "local" }, "nowhere"],
+	[{ way: "down" }, "nowhere"],
+])("only a working link vouches for an unconfirmed container: %j", (link, expected) => {
+	const instance = applyAddressTrust(
+		{ ...container, IsUnconfirmed: true },
+		{ local: undefined, mayBeStale: true, link },
+	);
+
+	expect([placeOf(instance), instance.Link]).toEqual([expected, link]);
 });
