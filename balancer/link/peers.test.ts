@@ -116,6 +116,7 @@ test("a node counts as removed only once the agent has listed the records withou
 test.each<[string, Record<string, string>, number]>([
 	["is missing", {}, 1],
 	["has the ID of a previous machine", { m2: seal({ nodeId: "older" }) }, 1],
+	["has a previous certificate", { m2: seal({ certificate: "older" }) }, 1],
 	["has another port", { m2: seal({ port: 1 }) }, 1],
 	["has another secret", { m2: seal({}, otherSecret) }, 1],
 	["is up to date", { m2: seal() }, 0],

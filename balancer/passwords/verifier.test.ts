@@ -73,6 +73,6 @@ test("guessed passwords cannot grow the cache beyond 4,096 results", async () =>
 	const verifier = new PasswordVerifier(async () => ++count < 0);
 	for (let guess = 0; guess <= 4_096; guess++) await verifier.verify({ ...login, passwordHex: String(guess) });
 
-	await verifier.verify({ ...login, passwordHex: "0" });
+	for (const passwordHex of ["1", "0"]) await verifier.verify({ ...login, passwordHex });
 	expect(count).toBe(4_098);
 });

@@ -7,7 +7,7 @@ import { adaptClaimsToTemplate } from "./older-template.ts";
 
 const originalFields = "Allow Auth Users AuthBackend AuthPath LimitRequests Use Rewrite Sticky Compress HoldSeconds";
 const laterFields = `MoreAllow MoreUsers HtpasswdUsers AuthPrefixes AuthHeaders Except BodyMax StripPattern OtherPaths
-	TimeoutSeconds PrivateNetworks HasCallers WholePath`;
+	MoreLogins TimeoutSeconds DefaultHSTS PrivateNetworks HasCallers WholePath`;
 const fields = `${originalFields} ${laterFields}`.split(/\s+/);
 const templateOf = (names: readonly string[]) => names.map((name) => `{{ $route.${name} }}\n`).join("");
 const builtIn = templateOf(fields);
@@ -25,6 +25,7 @@ test.each<[string, RouteOptions, string]>([
 	["MoreAllow", { allow: [["cloudflare"]] }, ".MoreAllow"],
 	["MoreUsers", { auth: ["staff", "admins"] }, ".MoreUsers"],
 	["AuthPrefixes", { forwardAuth: [{ service: "login", path: "/", without: "/shop" }] }, ".AuthPrefixes"],
+	["MoreLogins", { forwardAuth: ["login", "second"].map((service) => ({ service, path: "/" })) }, ".MoreLogins"],
 	["AuthHeaders", { forwardAuthHeaders: ["x-user"] }, ".AuthHeaders"],
 	["Except", { except: ["/admin"] }, ".Except"],
 	["BodyMax", { bodyMax: { bytes: 1, text: "1" } }, ".BodyMax"],
@@ -50,12 +51,12 @@ test.each<[string, RouteOptions]>([
 	expect(adapt(claim, missing)).toEqual(claim);
 });
 
-test("a missing field that does not affect access only causes a warning", () => {
-	const claim = claimFor("a.org", { timeout: 5 });
+test("missing fields that do not affect access only cause warnings", () => {
+	const claim = claimFor("a.org", { defaultHsts: true, timeout: 5 });
 
-	expect(adapt(claim, "TimeoutSeconds")).toEqual({
+	expect(adapt(claim, "DefaultHSTS TimeoutSeconds")).toEqual({
 		...claim,
-		warning: expect.stringMatching(/^ROUTE_TIMEOUT .*\.TimeoutSeconds/),
+		warning: expect.stringMatching(/^it needs \.DefaultHSTS.*ROUTE_TIMEOUT needs \.TimeoutSeconds/),
 	});
 });
 

@@ -16,6 +16,7 @@ const external: Primary = { ...primaryA, IsContainer: false };
 
 test.each<[string, Claim, boolean]>([
 	["the same container with another ID and service", container("a", {}, { ID: "x", Name: "renamed" }), true],
+	["the same container under another owner", container("a", {}, { Meta: { disco_container: "host:2375:a" } }), true],
 	["a container of the same name on another machine", container("a", {}, { Node: "m2" }), false],
 	["an instance of the same name outside Docker", claimFor(address, {}, { ID: "a" }), false],
 ])("a primary is recognized by its machine and container: %s", (_, claim, isPrimary) => {
@@ -51,6 +52,10 @@ test.each<[string, Claim[], Primary | undefined]>([
 	["none if all have weight 0", [container("a", { weight: 0 })], undefined],
 ])("all machines choose the same first primary: %s", (_, claims, expected) => {
 	expect([firstPrimary(claims), firstPrimary(claims.toReversed())]).toEqual([expected, expected]);
+});
+
+test("of instances with the same age and ID, the one that is listed first is the primary", () => {
+	expect(firstPrimary([a, container("a", {}, { Node: "m2" })])).toEqual(primaryA);
 });
 
 const critical = container("a", {}, { Status: "critical" });

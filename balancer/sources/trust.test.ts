@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { ContainerService } from "../../lib/catalog/container-instances.ts";
+import { type ContainerService, unconfirmedCheck } from "../../lib/catalog/container-instances.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { readSavedRoutes, saveRoutes } from "./saved.ts";
 import { applyAddressTrust } from "./trust.ts";
@@ -98,6 +98,10 @@ test.each<[string, RouteInstance]>([
 	const local = { node: "m1", services: new Map() };
 
 	expect(applyAddressTrust(instance, { local, mayBeStale: false })).toStrictEqual(instance);
+});
+
+test("an unconfirmed container is reported with the check that says so", () => {
+	expect(applyAddressTrust(container, { local: undefined, mayBeStale: true }).Failing).toBe(unconfirmedCheck.name);
 });
 
 test("Docker does not vouch for another machine's instance that has the same ID", () => {
