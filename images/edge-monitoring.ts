@@ -1,21 +1,12 @@
 import { chmodSync, chownSync, existsSync, mkdirSync } from "node:fs";
-import { isIP } from "node:net";
-import { DiscoError } from "../lib/errors.ts";
-import { tryParseListenAddress } from "../lib/net/listen-address.ts";
 import { parseReceivers } from "../lib/notify/receivers.ts";
-import { routeAddressText } from "../lib/routes/address.ts";
-import { namedNetworks, parseNetwork } from "../lib/routes/network.ts";
-import { outsideHeader, parseUiAddress } from "../lib/routes/web-ui.ts";
-import { quoteShort } from "../lib/text/index.ts";
 import { type Environment, lookUpUser } from "./child.ts";
+import { parseMetricsAddress, parseUiRoute } from "./edge-exposure.ts";
 import type { Program } from "./supervisor.ts";
 
 /** Exists while the web UI's route may be registered, so that the route is removed after `DISCO_UI` is unset. */
 const uiMarkerFile = "/data/edge-ui";
 const socketsDir = "/data/metrics";
-/** The maximum length of a service's metadata value, in which the allowlist is stored. */
-const metaLengthMax = 512;
-const clusterPorts = [8300, 8301, 8302, 8303, 8500, 8600];
 
 /** What `DISCO_NOTIFY`, `DISCO_UI` and `DISCO_METRICS` add to disco-edge. */
 interface Monitoring {
@@ -32,16 +23,8 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 	const { DISCO_NOTIFY, ...env } = containerEnv;
 	// Only validate the receivers here. The agent parses them again.
 	parseReceivers(DISCO_NOTIFY);
-	const ui = parseUiAddress(env["DISCO_UI"]);
-	const allowlist = parseAllowlist(env["DISCO_UI_ALLOW"]);
+	const ui = parseUiRoute(env);
 	const metrics = parseMetricsAddress(env);
-
-	// The service metadata that defines the web UI's route. The header marks its requests as coming from outside.
-	const meta = ui && {
-		route: routeAddressText(ui),
-		route_allow: allowlist,
-		[`route_request_header_${outsideHeader.replaceAll("-", "_")}`]: "1",
-	};
 
 	// Each container uses its own socket prefix, because two containers share the volume during an upgrade.
 	const prefix = `${socketsDir}/${Date.now()}-`;
@@ -52,10 +35,10 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 		agentArgs: ui === undefined ? [] : [`-hcl=http_config { allowed_hosts = ["${ui.host}"] }`],
 		tools(log) {
 			const tools: Program[] = [];
-			if (meta !== undefined || existsSync(uiMarkerFile)) {
+			if (ui !== undefined || existsSync(uiMarkerFile)) {
 				tools.push({
 					name: "web UI route",
-					run: async (stop) => (await import("./edge-ui.ts")).maintainUiRoute(meta, uiMarkerFile, stop),
+					run: async (stop) => (await import("./edge-ui.ts")).maintainUiRoute(ui?.meta, uiMarkerFile, stop),
 				});
 			}
 
@@ -80,37 +63,4 @@ export function createSocketsDir(path: string, agentGroupId: number): void {
 	mkdirSync(path, { recursive: true, mode: 0o700 });
 	chownSync(path, -1, agentGroupId);
 	chmodSync(path, 0o1770);
-}
-
-/** Validates `DISCO_UI_ALLOW` and returns it as a comma-separated list. The default is `lan`. */
-function parseAllowlist(text = ""): string {
-	const names: readonly string[] = text.match(/[^\s,]+/g) ?? ["lan"];
-	const invalidName = names.find((name) => !namedNetworks.has(name.toLowerCase()) && parseNetwork(name) === undefined);
-	if (invalidName !== undefined)
-		throw optionError(
-			`DISCO_UI_ALLOW: invalid value ${quoteShort(invalidName)}; expected an IP address, a network such as 10.0.0.0/8, lan, cloudflare or tailscale`,
-		);
-
-	if (names.join().length > metaLengthMax)
-		throw optionError(`DISCO_UI_ALLOW is longer than ${metaLengthMax} characters; combine addresses into networks`);
-	return names.join();
-}
-
-function parseMetricsAddress(env: Environment): ReturnType<typeof tryParseListenAddress> {
-	const text = env["DISCO_METRICS"]?.trim() ?? "";
-	if (text === "") return undefined;
-
-	const address = tryParseListenAddress(text.replace(/^localhost:/, ""));
-	// Reject port 1, because a user who sets DISCO_METRICS=1 means "on" and has to be told to specify an address.
-	if (address === undefined || address.port <= 1 || isIP(address.host) === 0)
-		throw optionError(`DISCO_METRICS: ${quoteShort(text)} is not an IP address with a port, such as 127.0.0.1:9480`);
-
-	const reservedPorts = [...clusterPorts, Number(env["DISCO_HTTP_PORT"] || 80), Number(env["DISCO_HTTPS_PORT"] || 443)];
-	if (reservedPorts.includes(address.port))
-		throw optionError(`DISCO_METRICS: disco-edge needs port ${address.port} itself; choose another port, such as 9480`);
-	return address;
-}
-
-function optionError(text: string): DiscoError {
-	return new DiscoError("OPTION_INVALID", text);
 }
