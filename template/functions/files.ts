@@ -1,5 +1,5 @@
 import { appendFileSync, chmodSync, chownSync, existsSync, lstatSync, statSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, normalize } from "node:path";
 import { makeDirs } from "../../lib/node/index.ts";
 import { resolveInsideSandbox } from "../dependencies/sandbox.ts";
 import { bytesOfText, goFunc } from "../gotmpl/index.ts";
@@ -11,13 +11,17 @@ export function fileFunctions(context: FunctionContext): FunctionFamily {
 	const { sandboxPath, sandboxesEffects } = context;
 	const writeToFileFunction = goFunc(
 		"func(string, string, string, string, ...string) (string, error)",
-		(path: string, user: string, group: string, mode: string, ...rest: string[]) => {
+		(givenPath: string, user: string, group: string, mode: string, ...rest: string[]) => {
 			// The flags are optional and come before the content.
 			const [flags, content] = rest.length === 1 ? ["", rest[0] ?? ""] : [rest[0] ?? "", rest[1] ?? ""];
 			if (rest.length === 0 || rest.length > 2) {
 				throw new Error(`writeToFile: wrong number of arguments, expected 5 or 6, but got ${rest.length + 4}`);
 			}
-			if (sandboxPath !== undefined && sandboxesEffects) resolveInsideSandbox(sandboxPath, path);
+
+			// The sandbox trims a path and removes `..` before it follows links, so the write must use that form too.
+			const isSandboxed = sandboxPath !== undefined && sandboxesEffects;
+			if (isSandboxed) resolveInsideSandbox(sandboxPath, givenPath);
+			const path = isSandboxed ? normalize(givenPath.trim()) : givenPath;
 
 			if (context.dry === true) {
 				context.warnOnce(`writeToFile would write ${path}, which this preview does not show`);
