@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { ReadResult } from "../client/index.ts";
-import { DeletionWitness } from "./empty-sources.ts";
+import { DeletionWitness, findUnexpectedlyEmpty } from "./empty-sources.ts";
+import type { SourceResponse } from "./environment.ts";
 
 /** The index of a query, and its result: the index and the number of keys, or a failure. */
 type Read = readonly [query: number, result: readonly [index: number, keys: number] | "fails"];
@@ -36,4 +37,44 @@ test("the query after a failure does not block", async () => {
 
 	const { index } = await witness.read(10, async (query) => ({ index: query, value: 1 }) as ReadResult<number>);
 	expect(index).toBe(0);
+});
+
+test("an empty response proves nothing at the same index, or if the keys were never seen", async () => {
+	expect(await sawDeletion([10, [10, 0]])).toBe(false);
+
+	const witness = new DeletionWitness<number>((keys) => keys === 0);
+	await witness.read(10, async () => ({ index: 11, value: 0 }) as ReadResult<number>);
+	expect(witness.sawDeletion).toBe(false);
+});
+
+const prefix = (keys: readonly string[], optional?: boolean) => ({
+	kind: "prefix",
+	source: { kind: "prefix", optional },
+	pairs: keys.map((key) => ({ key })),
+});
+const responses = {
+	full: prefix(["app/", "app/a"]),
+	empty: prefix([]),
+	folders: prefix(["app/", "app/db/"], false),
+	optional: prefix([], true),
+	key: { kind: "key", source: { kind: "key" }, pair: { key: "a" } },
+	missingKey: { kind: "key", source: { kind: "key" }, pair: undefined },
+	service: { kind: "service", source: { kind: "service" }, instances: [] },
+};
+type Name = keyof typeof responses;
+
+test.each<[Name[], Name[]]>([
+	[["full"], []],
+	[["empty"], ["empty"]],
+	[["folders"], ["folders"]],
+	[["full", "empty"], ["empty"]],
+	[["optional"], []],
+	[["key"], []],
+	[["missingKey"], ["missingKey"]],
+	[["missingKey", "optional"], ["missingKey"]],
+	[["missingKey", "full"], []],
+	[["missingKey", "service"], []],
+])("among the sources %j, these may be empty by mistake: %j", (names, expected) => {
+	const named = (list: Name[]) => list.map((name) => responses[name] as unknown as SourceResponse);
+	expect(findUnexpectedlyEmpty(named(names))).toEqual(named(expected));
 });
