@@ -67,3 +67,59 @@ test("prefers the private network to an anchor address on the public interface",
 	const dualStack = [{ address: "192.168.1.2" }, { address: "2001:db8::9" }];
 	expect(edgePlan(["init"], undefined, { ...interfaces, eth0: dualStack }).agentArgs.at(-1)).toBe("-bind=192.168.1.2");
 });
+
+const usage = (fact: string) => expect.objectContaining({ code: "USAGE", message: expect.stringContaining(fact) });
+
+test.each<[string, EdgeMode | undefined, EdgeMode]>([
+	["", undefined, "single"],
+	["-node=a", "single", "single"],
+	["", "init", "init"],
+	["", "join", "join"],
+	["cluster init", undefined, "init"],
+	["disco init", "single", "init"],
+	["init", "join", "join"],
+	["join", undefined, "join"],
+	["join", "join", "join"],
+])("disco-edge %s turns a volume of the mode %s into %s", (line, previous, mode) => {
+	expect(plan(line, previous).mode).toBe(mode);
+});
+
+test.each(["single", "init"] as const)("a volume of the mode %s cannot join another cluster", (previous) => {
+	expect(() => plan("join disco-join-1-x", previous)).toThrow(usage("empty volume"));
+});
+
+test.each(["-node=a", "-advertise-wan=192.0.2.1", "-serf-lan-bind=10.0.0.1", "-bind-x"])(
+	"a single machine stays on loopback with %s",
+	(option) => {
+		expect(plan(option).agentArgs.slice(3)).toEqual(["-bind=127.0.0.1", option]);
+	},
+);
+
+test.each(["-bind=10.0.0.9", "--bind 10.0.0.9", "-node=a -advertise=10.0.0.9"])("adds no address to %s", (options) => {
+	expect(plan(`init ${options}`).agentArgs.slice(3).join(" ")).toBe(options);
+});
+
+function bindAmong(addresses: readonly string[], last?: string) {
+	const eth0 = addresses.map((address) => ({ address }));
+	return edgePlan(["init"], undefined, { eth0 }, last).agentArgs.at(-1);
+}
+
+test.each([
+	[["169.254.0.7", "203.0.113.9"], undefined, "203.0.113.9"],
+	[["203.0.113.9"], "203.0.113.8", "203.0.113.9"],
+	[["203.127.0.9", "2001:db8::9"], undefined, "203.127.0.9"],
+])("among %j, after %s, the cluster uses %s", (addresses, last, expected) => {
+	expect(bindAmong(addresses, last)).toBe(`-bind=${expected}`);
+});
+
+test.each([
+	[["100.64.0.1"], "could use 100.64.0.1;"],
+	[["2001:db8::8", "2001:db8::9"], "could use 2001:db8::8 or 2001:db8::9;"],
+	[["127.0.0.1", "fe80::1"], "no public one"],
+])("asks the user to choose among %j", (addresses, fact) => {
+	expect(() => bindAmong(addresses)).toThrow(usage(fact));
+});
+
+test("finds its last address among several on an interface", () => {
+	expect(keepsAddress("10.0.0.1", [], { eth0: [{ address: "fe80::1" }, { address: "10.0.0.1" }] })).toBe(true);
+});

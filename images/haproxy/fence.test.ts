@@ -114,3 +114,115 @@ test("leaves the server of a successor alone that a deployment uses while Docker
 	await clock.advanceAsync(5_000);
 	expect([...disabled]).toEqual([]);
 });
+
+test.each([
+	["becomes critical", [{ ...shop, status: "critical" }], ["shop"]],
+	["moves to another port", [{ ...shop, port: 81 }], ["shop"]],
+	["moves to another address", [{ ...shop, address: "10.0.0.9" }], ["shop"]],
+	["gets a second service at its endpoint", [shop, successor], []],
+] as const)("a container that %s (%#)", async (_, services, expected) => {
+	const { clock, fence, disabled } = attachedFence();
+	fence.containersChanged([...services, blog]);
+	await clock.advanceAsync(0);
+	expect([...disabled]).toEqual(expected);
+});
+
+test("disables the server of a new owner too, until a running balancer has confirmed the change", async () => {
+	const { clock, fence, kill, disabled, haproxy } = attachedFence();
+	const disabledNext = async () => {
+		disabled.clear();
+		await clock.advanceAsync(250);
+		return [...disabled];
+	};
+	haproxy.containers.push(successor);
+	fence.containersChanged([successor, blog]);
+	expect(await disabledNext()).toEqual(["shop", "admin"]);
+
+	fence.balancerExited();
+	fence.balancerConfirmed();
+	expect(await disabledNext()).toEqual(["shop", "admin"]);
+
+	fence.balancerAttached(kill);
+	expect(await disabledNext()).toEqual(["shop"]);
+});
+
+test("constant changes do not postpone the kill of a balancer that hangs for 30 seconds", () => {
+	const { clock, fence, kill } = attachedFence();
+	for (const kills of [1, 2]) {
+		fence.containersChanged([shop, blog]);
+		clock.advance(29_999);
+		fence.containersChanged([shop, blog]);
+		expect(kill).toHaveBeenCalledTimes(kills - 1);
+
+		clock.advance(1);
+		expect(kill).toHaveBeenCalledTimes(kills);
+	}
+});
+
+test("a new balancer keeps the ports open, and gets 30 seconds of its own", () => {
+	const { clock, fence, kill, stopServing } = attachedFence();
+	fence.containersChanged([shop, blog]);
+	clock.advance(20_000);
+	fence.balancerExited();
+	fence.balancerAttached(kill);
+
+	clock.advance(29_999);
+	expect(kill).not.toHaveBeenCalled();
+	clock.advance(600_000);
+	expect([kill.mock.calls.length, stopServing.mock.calls.length]).toEqual([1, 0]);
+});
+
+test.each([true, false])("before any change, only a cluster needs a balancer (cluster: %s)", (isCluster) => {
+	const clock = new FakeClock();
+	const stopServing = vi.fn(async () => {});
+	const fence = new Fence({ clock, isCluster, stopServing, sendCommand: vi.fn(), log: vi.fn() });
+
+	fence.balancerExited();
+	clock.advance(300_000);
+	expect(stopServing).toHaveBeenCalledTimes(isCluster ? 1 : 0);
+});
+
+test("watches a released endpoint for 12 seconds after the last confirmation", async () => {
+	const { clock, fence } = attachedFence();
+	await clock.advanceAsync(11_000);
+	fence.containersChanged([blog]);
+	await clock.advanceAsync(2_000);
+	fence.balancerConfirmed();
+
+	await clock.advanceAsync(11_999);
+	expect(clock.pendingCount).toBe(2);
+	await clock.advanceAsync(251);
+	expect(clock.pendingCount).toBe(0);
+});
+
+test("forgets an endpoint later if HAProxy was silent when that was due", async () => {
+	const { clock, fence, haproxy } = attachedFence();
+	haproxy.silentFor = /^show servers/;
+	fence.containersChanged([blog]);
+	fence.balancerConfirmed();
+	await clock.advanceAsync(13_000);
+
+	haproxy.silentFor = undefined;
+	await clock.advanceAsync(12_000);
+	expect(clock.pendingCount).toBe(0);
+});
+
+test.each(["balancerConfirmed", "balancerExited"] as const)("closing after %s leaves no timer", async (event) => {
+	const { clock, fence } = attachedFence();
+	fence.containersChanged([blog]);
+	fence[event]();
+	await clock.advanceAsync(0);
+
+	fence.close();
+	expect(clock.pendingCount).toBe(0);
+});
+
+test("a balancer that is still starting does not make the ports close a second time", () => {
+	const { clock, fence, stopServing } = attachedFence(true);
+	fence.balancerExited();
+	clock.advance(300_000);
+
+	fence.balancerConfirmed();
+	clock.advance(300_000);
+	expect(stopServing).toHaveBeenCalledOnce();
+});
