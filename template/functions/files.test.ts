@@ -27,7 +27,7 @@ it.each([
 	expect(dir.read("file")).toBe(expected);
 });
 
-it.each(["600", "0666"])("new and existing files get exactly the mode %s", (mode) => {
+it.each(["600", "0666", "4700"])("new and existing files get exactly the mode %s", (mode) => {
 	const dir = scratchDir({ existing: "old" });
 	for (const name of ["existing", "new/file"]) {
 		writeToFile([dir.path(name), "", "", mode, "new"]);

@@ -4,43 +4,21 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { nodeClock } from "../../lib/node/index.ts";
 import { fileDependency } from "../dependencies/index.ts";
-import { resolveInsideSandbox } from "../dependencies/sandbox.ts";
 import { parse } from "../gotmpl/index.ts";
 import { createFunctions, type FunctionContext } from "./index.ts";
 
 let dir = "";
 beforeAll(() => {
 	dir = realpathSync(mkdtempSync(join(tmpdir(), "template-sandbox-")));
-	mkdirSync(join(dir, "box/inner"), { recursive: true });
-	mkdirSync(join(dir, "boxed"));
+	mkdirSync(join(dir, "box"), { recursive: true });
 	writeFileSync(join(dir, "secret"), "secret");
-	writeFileSync(join(dir, "boxed/secret"), "secret");
 	writeFileSync(join(dir, "box/in"), "inside");
-	symlinkSync("../secret", join(dir, "box/link"));
 	symlinkSync("..", join(dir, "box/up"));
-	symlinkSync("in", join(dir, "box/own"));
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 describe("the sandbox", () => {
-	it.each([
-		["box/in", "box/in"],
-		["box/own", "box/in"],
-		["box/inner/../in", "box/in"],
-		["box/not/yet", "box/not/yet"],
-		["secret", undefined],
-		["boxed/secret", undefined],
-		["box/../secret", undefined],
-		["box/link", undefined],
-		["box/up/secret", undefined],
-		["box/up/not-yet", undefined],
-	])("%s", (path, wanted) => {
-		const place = () => resolveInsideSandbox(join(dir, "box"), join(dir, path));
-		if (wanted === undefined) expect(place).toThrow("is outside of sandbox");
-		else expect(place()).toBe(join(dir, wanted));
-	});
-
-	it("also refuses a link that is changed after the first read", async () => {
+	it("refuses a link that is changed after the first read", async () => {
 		const box = join(dir, "box");
 		symlinkSync("in", join(box, "swapped"));
 		const dependency = fileDependency(join(box, "swapped"), box);

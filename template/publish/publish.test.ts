@@ -1,8 +1,11 @@
+import { chmodSync, closeSync, openSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
-import { expect, it } from "vitest";
+import { basename } from "node:path";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { scratchDir } from "../../test/support/scratch.ts";
 import type { TemplateConfig } from "../config/index.ts";
-import { publishFiles } from "./publish.ts";
+import { type FileCache, publishFiles } from "./publish.ts";
+import type { PreparedFile } from "./write-file.ts";
 
 it.each([
 	["fails its check", () => Promise.reject(new Error("rejected")), "rejected"],
@@ -19,4 +22,157 @@ it.each([
 	});
 	await expect(publishing).rejects.toThrow(reason);
 	expect(dir.list().map(dir.read)).toEqual(["old", "old"]);
+});
+
+const accept = async () => {};
+const fileAt = (destination: string, text = "new", settings: Partial<TemplateConfig> = {}) => ({
+	settings: { destination, ...settings } as TemplateConfig,
+	text,
+});
+
+it("checks and backs up all changing files before it replaces any, and then syncs their directory once", async () => {
+	const dir = scratchDir({ a: "old", same: "new", b: "old" });
+	const files = ["a", "same", "b"].map((name) => fileAt(dir.path(name)));
+	const steps: string[] = [];
+
+	const { changed } = await publishFiles(
+		files,
+		async (file, published) => {
+			const name = basename(published.settings.destination);
+			steps.push(`check ${name}: ${dir.read(file.temporary)}`);
+			for (const step of ["backUp", "moveIntoPlace", "settle"] as const) {
+				const run = file[step];
+				file[step] = () => run().then(() => void steps.push(`${step} ${name}`));
+			}
+		},
+		new Map(),
+		async (changing) => void steps.push(`announce ${changing.map(({ destination }) => basename(destination))}`),
+	);
+
+	expect(steps).toEqual([
+		...["check a: new", "check b: new", "backUp a", "backUp b"],
+		...["announce a,b", "moveIntoPlace a", "moveIntoPlace b", "settle b"],
+	]);
+	expect(changed.map(({ destination }) => dir.read(destination))).toEqual(["new", "new"]);
+});
+
+it("lets no other work run between the renames of a group", async () => {
+	const dir = scratchDir({ a: "old", b: "old", c: "old" });
+	const files = dir.list().map((name) => fileAt(dir.path(name)));
+	let seenByOtherWork: Promise<string[]> | undefined;
+
+	await publishFiles(files, accept, new Map(), async () => {
+		seenByOtherWork = new Promise((resolve) => setImmediate(() => resolve(["a", "b", "c"].map(dir.read))));
+	});
+	expect(await seenByOtherWork).toEqual(["new", "new", "new"]);
+});
+
+it("no file changes if the step before the replacement fails", async () => {
+	const dir = scratchDir({ a: "old" });
+	const publishing = publishFiles([fileAt(dir.path("a"))], accept, new Map(), () => Promise.reject(new Error("full")));
+
+	await expect(publishing).rejects.toThrow("full");
+	expect(dir.list().map(dir.read)).toEqual(["old"]);
+});
+
+it("no file changes or stays behind if another one cannot be prepared", async () => {
+	const dir = scratchDir({ a: "old" });
+	const check = vi.fn(accept);
+	const publishing = publishFiles([fileAt(dir.path("missing/b")), fileAt(dir.path("a"))], check);
+
+	await expect(publishing).rejects.toMatchObject({ code: "DESTINATION_UNWRITABLE" });
+	expect([dir.list().map(dir.read), check.mock.calls]).toEqual([["old"], []]);
+});
+
+it("starts no more files after one has failed", async () => {
+	const dir = scratchDir();
+	const failing = Array.from({ length: 16 }, (_, number) => fileAt(dir.path(`missing/${number}`)));
+	const later = fileAt(dir.path("created/a"), "new", { createDirs: true });
+
+	await expect(publishFiles([...failing, later], accept)).rejects.toThrow("missing/");
+	expect(dir.list()).toEqual([]);
+});
+
+it("a rollback restores the text and mode of old files, and removes new ones", async () => {
+	const dir = scratchDir({ a: "old" });
+	const cache: FileCache = new Map();
+	chmodSync(dir.path("a"), 0o600);
+	const files = ["a", "added"].map((name) => fileAt(dir.path(name), "new", { mode: 0o644 }));
+
+	const publication = await publishFiles(files, accept, cache);
+	expect(dir.list().map(dir.read)).toEqual(["new", "new"]);
+
+	await publication.rollBack();
+	expect([dir.list().map(dir.read), dir.isPrivate("a"), cache.size]).toEqual([["old"], true, 0]);
+});
+
+it("a file that it has written before keeps its mode, and can be rolled back", async () => {
+	const dir = scratchDir({ a: "first" });
+	const cache: FileCache = new Map();
+	chmodSync(dir.path("a"), 0o640);
+	const publish = (text: string) => publishFiles([fileAt(dir.path("a"), text)], accept, cache);
+
+	expect((await publish("first")).changed).toEqual([]);
+	expect(cache.get(dir.path("a"))?.text).toBe("first");
+	await publish("second");
+	expect((await publish("second")).changed).toEqual([]);
+
+	const third = await publish("third");
+	expect([dir.read("a"), statSync(dir.path("a")).mode & 0o7777]).toEqual(["third", 0o640]);
+	await third.rollBack();
+	expect(dir.read("a")).toBe("second");
+});
+
+it.each([
+	["edited", (path: string) => writeFileSync(path, "by hand")],
+	["removed", (path: string) => rmSync(path)],
+	[
+		"edited without a change of its size",
+		(path: string) => {
+			writeFileSync(path, "wen");
+			utimesSync(path, 1, 1);
+		},
+	],
+])("writes the same text again after the file was %s", async (_, disturb) => {
+	const dir = scratchDir({ unchanged: "new" });
+	const cache: FileCache = new Map();
+	const files = ["unchanged", "written"].map((name) => fileAt(dir.path(name)));
+	await publishFiles(files, accept, cache);
+
+	for (const { settings } of files) disturb(settings.destination);
+	await publishFiles(files, accept, cache);
+	expect(dir.list().map(dir.read)).toEqual(["new", "new"]);
+});
+
+it("does not send the same text to a stream twice, although others write to it", async () => {
+	const dir = scratchDir();
+	const descriptor = openSync(dir.path("output"), "a");
+	onTestFinished(() => closeSync(descriptor));
+	const cache: FileCache = new Map();
+
+	for (const text of ["a", "a", "b"]) {
+		await publishFiles([fileAt(`/dev/fd/${descriptor}`, text)], accept, cache);
+		writeFileSync(descriptor, ".");
+	}
+	expect(dir.read("output")).toBe("a..b.");
+});
+
+it("takes a file's text from the cache as long as its metadata is unchanged", async () => {
+	const dir = scratchDir({ a: "new" });
+	const cache: FileCache = new Map();
+	await publishFiles([fileAt(dir.path("a"))], accept, cache);
+	for (const [path, entry] of cache) cache.set(path, { ...entry, text: "cached" });
+
+	expect((await publishFiles([fileAt(dir.path("a"), "cached")], accept, cache)).changed).toEqual([]);
+});
+
+it("succeeds, and caches nothing, if another program takes the new file away immediately", async () => {
+	const path = scratchDir().path("a");
+	const cache: FileCache = new Map();
+	const takeAway = async (file: PreparedFile) => {
+		file.settle = () => rm(path);
+	};
+
+	const { changed } = await publishFiles([fileAt(path)], takeAway, cache);
+	expect([changed.length, cache.size]).toEqual([1, 0]);
 });
