@@ -119,6 +119,7 @@ test.each([
 	["becomes critical", [{ ...shop, status: "critical" }], ["shop"]],
 	["moves to another port", [{ ...shop, port: 81 }], ["shop"]],
 	["moves to another address", [{ ...shop, address: "10.0.0.9" }], ["shop"]],
+	["is draining", [{ ...shop, status: "maintenance" }], []],
 	["gets a second service at its endpoint", [shop, successor], []],
 ] as const)("a container that %s (%#)", async (_, services, expected) => {
 	const { clock, fence, disabled } = attachedFence();
