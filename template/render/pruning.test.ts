@@ -105,3 +105,12 @@ it("a claim fails while its directory cannot be created, and succeeds afterwards
 	await ownership.claim(paths);
 	expect(await restart().findObsolete([])).toEqual(paths);
 });
+
+it("a record that was copied with its directory does not remove the original's files", async () => {
+	const { dir: original } = await owning("a");
+	const { dir, restart, record } = await owning("b");
+	dir.write(record, JSON.stringify([original.path("a"), `${dir.path("")}-old/a`, dir.path("b")]));
+
+	expect(await restart().prune([])).toEqual([dir.path("b")]);
+	expect(original.list()).toContain("a");
+});

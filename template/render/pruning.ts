@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { readFile, unlink } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { join, resolve, sep } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { makeDirs, writeFileAtomic } from "../../lib/node/index.ts";
 import { fixedDir } from "./for-each.ts";
@@ -29,7 +29,8 @@ export function createOwnership(pattern: string): Ownership {
 	let cached: ReadonlySet<string> | undefined;
 
 	async function loadOwnedPaths(): Promise<ReadonlySet<string>> {
-		cached ??= new Set(await readRecord(recordPath));
+		// A record that was copied with its directory lists the files of the original.
+		cached ??= new Set((await readRecord(recordPath)).filter((path) => path.startsWith(join(dir, sep))));
 		return cached;
 	}
 
