@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { interpolatedVariables } from "./interpolation.ts";
 import { parseProject, type Variables } from "./plan/project.ts";
-import { Redactor } from "./redactor.ts";
+import { isSecretName, Redactor } from "./redactor.ts";
 
 it.each([
 	[{ DATABASE_URL: "postgres://shop:hunter2@db/shop" }, "wrong password hunter2"],
@@ -65,3 +65,46 @@ it("shows the project's images and the domains in its labels", () => {
 	expect(redactor.redact("shop:2024.10.1 at shop.example.net")).toBe("shop:2024.10.1 at shop.example.net");
 	expect(redactor.redact("sword.fish")).not.toContain("sword");
 });
+
+it.each([
+	["DB_PASSWORD CLIENT_SECRET CREDENTIALS DB_PASS DB_PW DB_PWD token_2 KEY_ID SALT", true],
+	["BASIC_AUTH DOCKER_AUTH_CONFIG SIM_PIN KEYCLOAK_PASSWORD", true],
+	["PWD DB_PWD_AGE AUTHOR PING KEYCLOAK_URL keyboard PASSENGER_ENV KEYCLOAK_BYPASS", false],
+])("the names %s suggest a secret: %s", (names, expected) => {
+	expect(names.split(" ").filter((name) => isSecretName(name) !== expected)).toEqual([]);
+});
+
+it.each<[string, Variables, string, string]>([
+	["any value of 8 characters", { A: "abcd1234", B: "wxyz123" }, "abcd1234 wxyz123", "<A> wxyz123"],
+	["a secret of 3 characters", { KEY: "abc", PIN: "42" }, "abc 42", "<KEY> 42"],
+	["each occurrence", { KEY: "abc" }, "abc abc", "<KEY> <KEY>"],
+	[
+		"a secret that contains a boolean",
+		{ KEY: "yes1", PIN: "1off", SALT: "FALSE" },
+		"yes1 1off FALSE",
+		"<KEY> <PIN> FALSE",
+	],
+	["each line of a value", { KEY: "one\r\ntwo\nsix" }, "six two one", "<KEY> <KEY> <KEY>"],
+	["a value in JSON", { KEY: 'a"b\\c' }, String.raw`{"k":"a\"b\\c"}`, '{"k":"<KEY>"}'],
+	["all of a value that contains another", { PIN: "abc", KEY: "abcdef", SALT: "def" }, "abcdef", "<KEY>"],
+	["a URL's password of 3 characters", { A: "db://me:abc@db", B: "db://me:xy@db" }, "abc xy", "<A> xy"],
+	["the password of a URL without a user", { A: "redis://:abc@db" }, "abc", "<A>"],
+	["a URL's password that is a common word", { A: "db://me:postgres@db" }, "postgres", "<A>"],
+])("hides %s", (_, variables, text, expected) => {
+	expect(redact(text, variables).replaceAll(/\$\{(\w+)\}/g, "<$1>")).toBe(expected);
+});
+
+it("hides both values of a variable that two services set", () => {
+	expect(redact("abc xyz", { KEY: "abc" }, { KEY: "xyz" })).not.toMatch(/abc|xyz/);
+});
+
+it("hides the password in a URL that no variable has", () => {
+	expect(redact("cannot reach postgres://shop:hunter2@db/shop")).not.toContain("hunter2");
+});
+
+it.each(["in variable name", "Unterminated quoted value", "invalid template:", "with another $."])(
+	"cuts off the text that Compose quotes after %j",
+	(phrase) => {
+		expect(redact(`line 3: ${phrase} "hunter2\nswordfish"`)).toBe(`line 3: ${phrase} ...`);
+	},
+);
