@@ -1,6 +1,6 @@
 import { loginTokenDescription } from "../../../agent/security/identity/index.ts";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
-import { pause } from "../../../lib/env/index.ts";
+import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
@@ -36,7 +36,7 @@ datacenter dc2 with all its agents.`,
 				);
 
 			await guardQuorum(client, ({ name }) => name === node, { io, force: values.force });
-			await removeAgent(client, node);
+			await removeAgent(client, node, nodeClock);
 			await deleteLinkCertificate(client, node, io);
 			if (values["keep-gossip-key"] !== true) await replaceGossipKeyOrWarn(client, node, io);
 			// This comes after the key rotation, because a running agent that still has the gossip key could rejoin the pool.
@@ -57,13 +57,13 @@ datacenter dc2 with all its agents.`,
  * Removes an agent, and retries after a 500 response. The request may pass through the very server that it removes,
  * whose connections then close before the response arrives.
  */
-async function removeAgent({ membership }: Client, node: string): Promise<void> {
+export async function removeAgent({ membership }: Client, node: string, clock: Clock): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
 		try {
 			return await membership.removeAgent(node);
 		} catch (error) {
 			if (!isHttpStatus(error, 500) || attempt === attemptsMax) throw error;
-			await pause(retryMs, nodeClock);
+			await pause(retryMs, clock);
 		}
 	}
 }
