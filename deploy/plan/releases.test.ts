@@ -111,7 +111,7 @@ it.each([
 	{ Id: "sha256:a" },
 	...["shop:2", "evil/sha256:a", "sha256:a/evil", "sha256:"].map((Id) => ({ Name: "shop", Id })),
 ])("never returns to the image %j", (web) => {
-	const text = JSON.stringify({ Releases: [{ Time: "1", Author: "", Images: { web } }] });
+	const text = JSON.stringify({ Releases: [{ Time: "1", Author: "", Images: { web }, HasNewSettings: "no" }] });
 	expect(parseReleases(text)).toEqual([{ Time: "1", Author: "", Images: {} }]);
 });
 

@@ -79,14 +79,14 @@ it("keeps waiting if another command was faster, until Ctrl-C", async () => {
 });
 
 it.each([
-	["another deployment has the lock", async () => false],
-	["the cluster does not respond", () => Promise.reject(new Error("no leader"))],
-])("halts without a result if %s", async (_, grantsLock) => {
+	["another deployment has the lock", async () => false, "another deployment"],
+	["the cluster does not respond", () => Promise.reject(new Error("no leader")), "no leader"],
+])("halts without a result if %s", async (_, grantsLock, reason) => {
 	const { journal, cluster, stored } = await openLocked();
 	cluster.grantsLock = grantsLock;
 	journal.routes.add("a.com");
 
-	const halt = { code: "DEPLOY_HALTED" };
+	const halt = { code: "DEPLOY_HALTED", message: expect.stringContaining(reason) };
 	await expect(journal.save()).rejects.toMatchObject(halt);
 	await expect(journal.releaseRoutes()).rejects.toMatchObject(halt);
 	await expect(journal.finish("failed", "")).rejects.toMatchObject(halt);
