@@ -67,7 +67,7 @@ export async function guardQuorum(
 	const aliveAfter = votersAfter.filter(({ isAlive }) => isAlive).length;
 	const quorumAfter = requiredServerCount(votersAfter.length, { isOnEtcd: false });
 	if (votersAfter.length > 0 && aliveAfter < quorumAfter) {
-		const names = failedVoters.filter((server) => server !== target).map(({ name }) => name);
+		const names = failedVoters.map(({ name }) => name);
 		throw new DiscoError(
 			"QUORUM_ENDANGERED",
 			`removing ${target.name} would block all writes: only ${aliveAfter} of ${votersAfter.length} servers would be alive. ` +
