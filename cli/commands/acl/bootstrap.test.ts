@@ -1,3 +1,4 @@
+import { rmSync } from "node:fs";
 import { expect, it } from "vitest";
 import { scratchDir } from "../../../test/support/scratch.ts";
 import { Failure, inTurn, runScripted } from "../../testing/scripted-agent.ts";
@@ -5,6 +6,8 @@ import { bootstrap } from "./bootstrap.ts";
 
 const token = { SecretID: "new-secret" };
 const repeated = new Failure(403, "ACL bootstrap no longer allowed (reset index: 42)");
+/** The leader has removed the file itself before it sends this error. */
+const failsAfterReset = new Failure(400);
 const resetFile = "acl-bootstrap-reset";
 
 /** Runs the command, in whose words `~` is a data directory. `seen` has what each request found in that directory. */
@@ -15,7 +18,9 @@ async function run(line: string, ...replies: unknown[]) {
 	const hasResetFile = () => dir.list().includes(resetFile);
 	const respond = () => {
 		seen.push(hasResetFile() && dir.isPrivate(resetFile) && dir.read(resetFile));
-		return next();
+		const reply = next();
+		if (reply === failsAfterReset) rmSync(dir.path(resetFile), { force: true });
+		return reply;
 	};
 
 	const args = `-format=json ${line}`
@@ -50,6 +55,7 @@ it.each([
 	["a refusal without an index", "-reset -data-dir=~", [new Failure(403)], "HTTP_STATUS", 1],
 	["an error that is no refusal", "-reset -data-dir=~", [new Failure(400, repeated.text)], "HTTP_STATUS", 1],
 	["a reset on a follower", "-reset -data-dir=~", [repeated], "ACL_RESET_REFUSED", 2],
+	["a reset that fails late", "-reset -data-dir=~", [repeated, failsAfterReset], "HTTP_STATUS", 2],
 	["a reset that fails", "-reset -data-dir=~", [repeated, new Failure(400)], "HTTP_STATUS", 2],
 ])("%s leaves no file with which others could get a token", async (_, line, replies, result, requestCount) => {
 	const outcome = await run(line, ...replies);

@@ -22,9 +22,9 @@ const loginToken = (node: string) => ({
 });
 const joinToken = (ID: string, UsesLeft: number, year = 2999) => ({ ID, UsesLeft, Expires: `${year}-01-01T00:00:00Z` });
 
-function pinned(Project: string, Node: string) {
+function pinned(Project: string | undefined, Node: string) {
 	const owner = { Service: "db", Address: "tcp://db.internal:5432", Project, Primary: { Node, Name: "db-1" } };
-	const Key = `${routeKeys.owners}db.internal@${Project}:5432`;
+	const Key = `${routeKeys.owners}db.internal${Project === undefined ? "" : `@${Project}`}:5432`;
 	return { Key, Value: btoa(JSON.stringify(owner)), ModifyIndex: 7, Flags: 0 };
 }
 
@@ -72,7 +72,7 @@ it("revokes all that the machine has, and replaces the gossip key before the mac
 
 it("-keep-gossip-key leaves the key alone", async () => {
 	const writes = [removal, linkRemoval, `${leave}?prune`];
-	expect(await run("-keep-gossip-key m2")).toMatchObject({ result: 0, writes, stderr: "" });
+	expect(await run("-keep-gossip-key m2")).toMatchObject({ result: 0, writes, stdout: "Removed: m2\n", stderr: "" });
 });
 
 it("removes only the servers of the chosen datacenter from the WAN pool", async () => {
@@ -105,6 +105,7 @@ it.each<[string, Script, RegExp]>([
 	["keeps its link's certificate", { [linkRemoval]: denied }, /disco kv delete disco\S+m2/],
 	["keeps its names", { [owners]: denied }, /denied.*routes move/],
 	["had a name without a project", { [owners]: [pinned("-", "m2")] }, /routes move tcp:/],
+	["had a name that all projects share", { [owners]: [pinned(undefined, "m2")] }, /routes move tcp:/],
 	["still knows the gossip key", { [keyring]: {} }, /not replaced.*rotate gossip/],
 	["may know the new key", { "GET /v1/agent/members": [member("m2"), oldMember] }, /by gossip.*rotate gossip/],
 	["may keep its token", { "GET /v1/acl/tokens": denied }, /server m2.*denied/],

@@ -75,7 +75,7 @@ describe.each([{}, { mayBeRemote: true }])("with %j", (setup) => {
 		["aafn", endangered],
 		["aaaff", /^QUORUM_ENDANGERED.* 2 of 4 .*Restart s3, s4 or/],
 		["af", /^NO_LEADER/],
-		["fa", /^NO_LEADER/],
+		["fa", /^NO_LEADER.*run disco cluster recover on /s],
 		["fafn", /^NO_LEADER.*\/srv\/disco\/raft\/peers.json/s],
 	])("removing the first server of %s gives %s", async (states, expected) => {
 		expect(await remove(states, setup)).toMatch(expected);

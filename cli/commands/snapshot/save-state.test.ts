@@ -68,5 +68,6 @@ it("does not report a snapshot as saved unless it has reached the disk", async (
 	onTestFinished(() => sync.mockRestore());
 
 	await expect(saveState(agent([fromDisco]).client, dir.path("backup"))).rejects.toThrow("the disk is full");
+	expect(sync.mock.contexts, "the file is closed").toMatchObject([{ fd: -1 }]);
 	expect([dir.list(), dir.read("backup")]).toEqual([["backup"], "previous"]);
 });
