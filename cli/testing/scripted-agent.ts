@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
@@ -40,7 +40,7 @@ export async function runScripted(
 ) {
 	const writes: string[] = [];
 	const bodies: Buffer[] = [];
-	const server = createServer(async (request, response) => {
+	async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
 		const { method, url = "" } = request;
 		const name = `${method} ${decodeURIComponent(url)}`;
 		if (method !== "GET") {
@@ -52,7 +52,9 @@ export async function runScripted(
 		const reply: unknown = typeof planned === "function" ? planned() : planned;
 		if (reply instanceof Failure) response.writeHead(reply.status).end(reply.text);
 		else response.end(Buffer.isBuffer(reply) ? reply : JSON.stringify(reply));
-	});
+	}
+
+	const server = createServer((request, response) => void respond(request, response));
 	await once(server.listen(0, "127.0.0.1"), "listening");
 
 	const output = { stdout: "", stderr: "" };
