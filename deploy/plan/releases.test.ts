@@ -51,6 +51,7 @@ it.each([
 		"3: web@m2=b",
 	],
 	["replaces an image that only the last release has", "2: web@m1=b web@m2=c, 1: web@m1=a web@m2=a", "3: web@m2=b"],
+	["gives another service the same image", "2: web@m1=b job@m1=a, 1: web@m1=a job@m1=a", "3: job@m1=b"],
 	["changes a host that the last release has added", "2: web@m1=b web@m2=a, 1: web@m1=a", "3: web@m2=b"],
 ])("the last release stays if a deployment %s", (_, before, next) => {
 	expect(addRelease(history(before), release(next)).slice(1)).toEqual(history(before));

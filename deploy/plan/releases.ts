@@ -130,10 +130,11 @@ function continuesLastRelease(next: Release, [last, previous]: readonly Release[
 
 	const listChanges = ({ Images }: Release, before: Release) =>
 		Object.entries(Images).filter(([key, image]) => differsFromRelease({ [key]: image }, before));
-	const introduced = listChanges(last, previous).map(([, { Id }]) => Id);
+	const withService = (key: string, id: string) => `${key.split("@")[0]} ${id}`;
+	const introduced = listChanges(last, previous).map(([key, { Id }]) => withService(key, Id));
 
 	return listChanges(next, last).every(
-		([key, { Id }]) => introduced.includes(Id) && previous.Images[key]?.Id === last.Images[key]?.Id,
+		([key, { Id }]) => introduced.includes(withService(key, Id)) && previous.Images[key]?.Id === last.Images[key]?.Id,
 	);
 }
 
