@@ -15,6 +15,7 @@ import { privateNetworks } from "../../balancer/routes/private-names.ts";
 import { withSchemes } from "../../balancer/routes/schemes.ts";
 import { buildTable } from "../../balancer/routes/table.ts";
 import type { RouteTable } from "../../balancer/routes/types.ts";
+import { createOptionSetApplier } from "../../balancer/routes/with-sets.ts";
 import { listNginxProxyFiles } from "../../balancer/sources/nginx-proxy-files.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
@@ -26,6 +27,8 @@ import { writeCertificate } from "./support.ts";
 
 const staff = `ada:$6$salt$${"a".repeat(86)}`;
 const htpasswd = `bob:$apr1$salt$${"b".repeat(22)}\neve:{SHA}${"e".repeat(27)}=`;
+const strictSet = "allow=lan\nauth=staff\nforward_auth=gate/first";
+const applySets = createOptionSetApplier(new Map([["strict", strictSet]]), new Set(["cors"]));
 const cors = {
 	haproxy: "\thttp-response set-header access-control-allow-origin https://{{ .Host }}",
 	nginx: "\t\t\tadd_header access-control-allow-origin https://{{ .Host }};",
@@ -70,7 +73,12 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 	// Only the table knows the list `unread`, which shows that the template denies access by itself if it has no users.
 	const knownUsers = new Map([...users, ["unread", parseUsers(staff)]]);
 	const table = buildTable({
-		claims: withSchemes(instances.flatMap((each) => parseClaims(each, false)).map(withScope)),
+		claims: withSchemes(
+			instances
+				.flatMap((each) => parseClaims(each, false))
+				.map(applySets)
+				.map(withScope),
+		),
 		records: { users: knownUsers, reserved: new Map(), owners: new Map() },
 		settings: { ...config, partials: new Set(["cors"]) },
 		previous: new Map(),
