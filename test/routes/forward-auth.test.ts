@@ -26,7 +26,8 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 	let questions: { readonly url: string | undefined; readonly headers: IncomingHttpHeaders }[] = [];
 	const gate = createServer({ maxHeaderSize }, ({ url, headers }, response) => {
 		questions.push({ url, headers });
-		response.writeHead(result.status, result.headers).end(result.body);
+		if (url === "/open") response.end();
+		else response.writeHead(result.status, result.headers).end(result.body);
 	});
 	let agent: TestAgent;
 	let balancer: TestBalancer;
@@ -36,10 +37,14 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 		[agent, wiki] = await Promise.all([startAgent(host), startApplication(host, "wiki")]);
 		await once(gate.listen(0, host), "listening");
 		await register(agent.client, "gate", { Address: host, Port: (gate.address() as AddressInfo).port }, {});
+		await agent.client.kv.put("disco/routes/options/open", "forward_auth=gate/open");
 		await register(agent.client, "wiki", wiki, {
 			route: site,
 			route_2: `${site}/explore`,
 			route_2_forward_auth: "gate/api/authz/forward-auth",
+			route_3: `${site}/twice`,
+			route_3_use: "open",
+			route_3_forward_auth: "gate/verify",
 			route_forward_auth: "gate/verify",
 			route_forward_auth_headers: "Authorization, X-Tenant",
 		});
@@ -79,6 +84,27 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 		expect(JSON.stringify(echo?.headers)).not.toMatch(/eve|x-other/);
 		expect(questions.at(-1)?.headers).toMatchObject({ authorization: "Bearer eve" });
 		expect(questions.at(-1)?.headers["remote-user"]).toBeUndefined();
+	});
+
+	test.each([
+		["x-forwarded-user", "eve"],
+		["x-authentik-username", "eve"],
+		["x-disco-backend", "unknown"],
+	])("does not let %s decide anything, even from a trusted proxy", async (name, value) => {
+		result = { status: 200 };
+		questions = [];
+		const { status, echo } = await balancer.ask(site, { headers: { [name]: value }, from: proxy });
+
+		expect([status, questions.length]).toEqual([200, 1]);
+		expect(JSON.stringify([questions, echo?.headers])).not.toContain('"eve"');
+	});
+
+	test("refuses a request that has passed one service if the response of the next one cannot be used", async () => {
+		result = { status: 200, headers: { "set-cookie": `session=${"s".repeat(25_000)}` } };
+		questions = [];
+		const { status } = await balancer.ask(`${site}/twice`);
+
+		expect([status, questions.map(({ url }) => url)]).toEqual([503, ["/open", "/verify"]]);
 	});
 
 	test("keeps the identity of an upload with large headers, and refuses a request for which it has no room", async () => {

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
-import { afterAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { freezeTree } from "../support/balancer.ts";
 import { outcome, whileRunning } from "../support/programs.ts";
 import { countOpen, readCounters, readUntilClosed, useMachines } from "./machines.ts";
@@ -75,6 +75,19 @@ test("two projects have the same names, and each reaches only its own", async ()
 	await Promise.all(outsiders);
 	for (const address of ["api.internal", "tcp://db.internal:15432"])
 		await expect.poll(() => causes(address)).toContain("not in ROUTE_CALLERS");
+});
+
+test("a trusted proxy cannot name a container as the caller", async () => {
+	onTestFinished(() => {
+		m1.flags = [];
+	});
+	m1.flags = [`-trusted-proxies=${billing}`];
+	await m1.balancer.stop();
+	await m1.start();
+	await m1.balancer.until("http://api.internal/", "blog", { from: blog });
+
+	const forwarded = { from: billing, headers: { "x-forwarded-for": blog } };
+	expect((await m1.balancer.ask("http://api.internal/", forwarded)).status).toBe(403);
 });
 
 test("a caller that is not known yet waits, and its address loses its permissions when the caller goes away", async () => {

@@ -1,4 +1,4 @@
-import { randomBytes, randomUUID } from "node:crypto";
+import { createPrivateKey, createPublicKey, randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, Agent as HttpAgent, type RequestListener, request } from "node:http";
@@ -12,6 +12,7 @@ import { createIdentity } from "../../balancer/link/identity.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
+import { createCertificate } from "../../lib/x509/index.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { faults, startReplica } from "./faulty-replica.ts";
@@ -352,6 +353,20 @@ test("a stranger and a removed machine get nothing, and a member gets only the i
 	await announce("m5", 15, invited, new Secret(key, nodeRandom));
 	await expect.poll(() => askLink(invited)).toBe(204);
 	expect(await askLink(stranger)).toBe(0);
+
+	// Anybody can put a member's name into a certificate for another key.
+	const otherKey = createPrivateKey(stranger.privateKey);
+	const certificate = createCertificate(
+		{
+			subject: [["CN", member.name]],
+			publicKey: createPublicKey(otherKey),
+			usages: ["client"],
+			nowMs: Date.now(),
+			days: 1,
+		},
+		otherKey,
+	);
+	expect(await askLink({ ...stranger, certificate })).toBe(0);
 
 	expect([await askLink(member), await askLink(member, "http-0123456789abcdef.x.link")]).toEqual([204, 425]);
 	const kept = new Agent({ keepAlive: true });

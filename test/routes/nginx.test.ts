@@ -37,6 +37,7 @@ beforeAll(async () => {
 	await register(client, "shop", a, {
 		route: site,
 		route_header_x_note: value,
+		route_except: "/secret",
 		route_2: `${site}/admin`,
 		route_2_allow: "10.0.0.0/8",
 	});
@@ -87,6 +88,19 @@ test("believes a trusted proxy about HTTPS and the client, who must be in a priv
 	expect(await status("http://admin.internal/", { "x-forwarded-for": "100.64.0.7" })).toBe(200);
 });
 
+test("believes no other client about HTTPS, the user or the address", async () => {
+	const overHttp = await balancer.ask("http://shop.example.com/", {
+		headers: { "x-forwarded-proto": "https" },
+		from: host,
+	});
+	expect(overHttp.status).toBe(308);
+
+	const headers = { "x-forwarded-user": "forged", forwarded: "for=forged", "x-real-ip": "forged" };
+	const { status, text } = await balancer.ask(`${site}/`, { headers, from: host });
+	expect(status).toBe(200);
+	expect(text).not.toContain("forged");
+});
+
 test("passes 64 KiB of headers, but no other spelling of its own", async () => {
 	const headers = { cookie: "c".repeat(64_000), x_forwarded_for: "10.9.8.7", "x.real.ip": "10.9.8.7" };
 	const { echo } = await balancer.ask(`${site}/`, { headers });
@@ -105,6 +119,9 @@ test("keeps a protected path closed in every spelling", async () => {
 	const paths = ["/admin", "//admin", "/%61dmin/", "/ADMIN;x", "/\\admin", "/admin/../", "/x/..;/admin"];
 	const replies = await Promise.all(paths.map((path) => balancer.ask(site + path)));
 	expect(replies.map(({ status }) => status)).toEqual([403, 403, 403, 403, 403, 400, 400]);
+
+	for (const path of ["/secret", "//secret", "/%73ecret", "/SECRET.php"])
+		expect((await balancer.ask(site + path)).status, path).toBe(404);
 });
 
 test("passes labels on as text, and refuses wrong ones and options that nginx lacks", async () => {

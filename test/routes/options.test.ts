@@ -6,7 +6,9 @@ import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, connect, createServer as createTcpServer, type Server } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { builtInTemplate } from "../../balancer/proxy/built-in.ts";
+import { routesConfig } from "../../template/config/index.ts";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
@@ -479,5 +481,42 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		expect(await routes("release", "count.example.com")).toMatchObject({ exitCode: 0 });
 		await balancer.until("http://count.example.com/", "c");
 		expect(balancer.output()).not.toMatch(/PRIVATE KEY|\$6\$|ALERT/);
+	});
+});
+
+test.each(routeHaproxies())("only private networks reach a private name with tls://, with %s", async (program) => {
+	const network = newNetwork();
+	const [host, office, outside] = [`${network}.1`, `${network}.2`, `${network}.3`];
+	const dir = newDir();
+	onTestFinished(dir.remove);
+
+	// All loopback addresses are private, and no header can name another client here, so the list is made shorter.
+	const source = join(dir.path, "haproxy.ctmpl");
+	const template = builtInTemplate(routesConfig({ config: source, "data-dir": dir.path }));
+	writeFileSync(source, template.replace("acl private src {{ . }}", `acl private src ${office}`));
+
+	const own = writeCertificate(join(dir.path, "own"), ["vault.internal"]);
+	const vault = createHttpsServer(own, (_request, response) => response.writeHead(202).end());
+	await once(vault.listen(0, host), "listening");
+	onTestFinished(() => void vault.close());
+
+	const agent = await startAgent(host);
+	onTestFinished(async () => void (await agent.kill("SIGKILL")));
+	const address = { Address: host, Port: (vault.address() as AddressInfo).port };
+	await register(agent.client, "vault", address, { route: "tls://vault.internal" });
+
+	const args = [`-program=${program}`, `-source=${source}`];
+	const balancer = await startBalancer({
+		host,
+		agent: agent.httpAddress,
+		dataDir: join(dir.path, "data"),
+		args,
+		ca: own.ca,
+	});
+	onTestFinished(() => balancer.stop());
+
+	await balancer.until("https://vault.internal/", 202, { from: office });
+	await expect(balancer.ask("https://vault.internal/", { from: outside })).rejects.toMatchObject({
+		code: "ECONNRESET",
 	});
 });

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { routeHaproxies } from "../support/balancer.ts";
@@ -39,11 +39,20 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		expect(readFileSync(join(dir, "data/run/haproxy.cfg"), "utf8")).not.toMatch(/user (?:ada|bob) password/);
 		expect(await statuses(wiki, "ada:ada1", "bob:bob1")).toEqual([200, 200]);
 		expect(await statuses(wiki, "bob:ada1", "bob:", `bob:${"x".repeat(600)}`)).toEqual([401, 401, 401]);
+		// Only a right password is remembered.
+		expect(await statuses(wiki, "bob:ada1")).toEqual([401]);
 		expect(await statuses(admin, "ada:ada1", "bob:bob1", "eve:eve1")).toEqual([200, 401, 401]);
 
 		balancer.child.kill("SIGSTOP");
 		try {
 			expect(await statuses(wiki, "ada:ada1", "eve:eve1", "eve:ada1")).toEqual([200, 200, 401]);
+
+			// A password that cannot be verified is neither right nor wrong. The script retries for five seconds, so only
+			// one version of HAProxy is checked.
+			if (program === routeHaproxies().at(-1)) {
+				rmSync(join(dir, "data/run/jail/hashes.sock"));
+				expect(await statuses(wiki, "ada:new")).toEqual([503]);
+			}
 		} finally {
 			balancer.child.kill("SIGCONT");
 		}

@@ -123,6 +123,20 @@ describe.each(["haproxy", "nginx", "nginx-newest"])("%s", (program) => {
 		});
 		expect(response.headers).toMatchObject({ "set-cookie": [cookie], location: "http://api/next" });
 
+		// Only the template for nginx removes the spellings that frameworks read as a forwarding header.
+		if (program !== "haproxy") {
+			const names = ["for", "proto"].flatMap((last) => [
+				`x_forwarded_${last}`,
+				`x_forwarded-${last}`,
+				`x-forwarded_${last}`,
+			]);
+			const { status, text } = await send(site, "/", {
+				headers: Object.fromEntries(names.map((name) => [name, "forged"])),
+			});
+			expect(status).toBe(200);
+			expect(text).not.toContain("forged");
+		}
+
 		const statusFor = async (host: string) => (await send(site, "/", { headers: { host } })).status;
 		for (const host of ["API.localhost", "api.localhost.", "api.haproxy.service.consul"])
 			expect(await statusFor(host), host).toBe(200);
