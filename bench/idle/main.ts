@@ -22,7 +22,7 @@ import { type ProcessSample, processTrees, pssMb, sampleProcesses } from "./proc
 
 const settleMs = 90_000;
 const measureMs = 1_000 * Number(process.env["BENCH_SECONDS"] ?? 60);
-/** Ten ticks of the kernel's CPU clock, in percent of a core. A ratio with a smaller divisor would be mostly rounding. */
+/** Ten ticks of the kernel's CPU clock, in percent of a core. A smaller divisor would be mostly rounding. */
 const shareMin = (100 * 100) / measureMs;
 const visitIntervalMs = 5_000;
 const containerCount = 10;

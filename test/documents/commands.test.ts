@@ -18,7 +18,7 @@ const pages = readdirSync("docs", { recursive: true, encoding: "utf8" })
 	.map((name) => `docs/${name}`)
 	.filter((name) => name.endsWith(".md") && !testedElsewhere.includes(name) && commandsOf(name) !== "");
 
-/** Only docs/reference/access-control.md needs tokens. The default policy still allows everything else without a token. */
+/** Only docs/reference/access-control.md needs tokens. The default policy allows everything else without one. */
 const startAgent = (page: string) => `
 disco agent -dev -log-level=warn -hcl 'acl { enabled = ${page === "docs/reference/access-control.md"} }' >agent.log 2>&1 &
 until curl -fs -X PUT -d yes http://127.0.0.1:8500/v1/kv/ready >/dev/null; do sleep 0.1; done
