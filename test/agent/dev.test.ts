@@ -19,6 +19,7 @@ interface DevStatus {
 		readonly Running: boolean;
 		readonly Config: string;
 		readonly Problem: string;
+		readonly WhyNoRoutes: string;
 	};
 	readonly Events: readonly { readonly Text: string }[];
 }
@@ -41,9 +42,9 @@ async function status(): Promise<DevStatus> {
 }
 
 /** Returns HAProxy's response for a host name, or the error message. */
-function ask(hostName: string): Promise<string> {
+function ask(hostName: string, path = "/"): Promise<string> {
 	return new Promise((resolve) => {
-		const request = get({ host, port: 8080, headers: { Host: hostName }, agent: false }, (response) => {
+		const request = get({ host, port: 8080, path, headers: { Host: hostName }, agent: false }, (response) => {
 			let text = "";
 			response.on("data", (chunk: Buffer) => {
 				text += chunk.toString();
@@ -54,8 +55,8 @@ function ask(hostName: string): Promise<string> {
 	});
 }
 
-const register = (Name: string, Port?: number) =>
-	fetch(`http://${host}:8500/v1/agent/service/register`, { method: "PUT", body: JSON.stringify({ Name, Port }) });
+const register = (Name: string, Port?: number, Meta?: object) =>
+	fetch(`http://${host}:8500/v1/agent/service/register`, { method: "PUT", body: JSON.stringify({ Name, Port, Meta }) });
 
 async function addresses(name: string): Promise<readonly number[]> {
 	const resolver = new Resolver({ timeout: 2_000, tries: 1 });
@@ -189,12 +190,33 @@ describe("disco dev", () => {
 		await eventually("the folders are removed, too", () => readdirSync(dir).length === 0);
 	});
 
-	it("finds HAProxy outside of the PATH, and its URL responds as soon as it is printed", async () => {
-		const program = start(["dev", `-bind=${host}`], { cwd: temporaryDir(), inside: ["env", "PATH=/nonexistent"] });
+	it("finds HAProxy outside of the PATH, and serves names and routes as soon as it is ready", async () => {
+		// The balancer would refuse to start with these settings, so this shows that it does not inherit them.
+		const inherited = ["DISCO_ACME_EMAIL=invalid", "DISCO_TCP_PORTS=8080", "DISCO_HTTPS_PORT=8080"];
+		const inside = ["env", "PATH=/nonexistent", ...inherited];
+		const program = start(["dev", `-bind=${host}`], { cwd: temporaryDir(), inside });
 		running.add(program);
 		const url = await eventually("the URL", () => /HAProxy +(http:\S+)/.exec(program.output())?.[1]);
 		expect(await (await fetch(url)).text()).toMatch(/^Hello from api-/);
 		expect(await ask("api.example.com")).toContain("No service for host");
+
+		const routes = start(["routes", `-http-addr=${host}:8500`]);
+		expect(await routes.ended, routes.output()).toBe(0);
+		expect(routes.output()).toMatch(/http:\/\/localhost\/demo +api +2\/2/);
+		expect(await ask("localhost", "/demo")).toMatch(/^Hello from api-/);
+
+		// The rules for routes would reject these paths.
+		for (const name of ["localhost", "api.localhost", "api.haproxy.service.consul"])
+			expect(await ask(name, "/a/../100%"), name).toMatch(/^Hello from api-/);
+
+		const port = (await status()).Instances[1]?.Port;
+		await register("shop", port, { route: "http://shop.test" });
+		await register("admin", port, { route: "http://localhost/admin", route_allow: "192.0.2.1" });
+		await eventually("a new route is served", async () => (await ask("shop.test")) === "Hello from api-2");
+		await eventually("a route is protected", async () => (await ask("localhost", "/admin")).includes("403"));
+		expect(await ask("admin.localhost")).toContain("No service for host");
+		expect(program.output()).not.toContain("left out");
+
 		program.child.kill("SIGTERM");
 		expect(await program.ended).toBe(0);
 	});
@@ -211,6 +233,7 @@ describe("disco dev", () => {
 			Installed: false,
 			Running: false,
 			Problem: expect.stringContaining("not installed"),
+			WhyNoRoutes: expect.stringContaining("apt install haproxy"),
 		});
 		expect(program.output()).toContain("/nonexistent/haproxy is not installed");
 

@@ -27,6 +27,8 @@ const startMsMax = 10_000;
 /** Runs the instances and registers each with an HTTP check. An instance that exits is restarted after a delay. */
 export function createInstances(deps: {
 	readonly ids: readonly string[];
+	/** The address at which the balancer serves the instances, if it serves routes. */
+	readonly route: string | undefined;
 	readonly options: DevOptions;
 	readonly client: Client;
 	readonly guard: Guard;
@@ -48,6 +50,7 @@ export function createInstances(deps: {
 			ID: id,
 			Name: "api",
 			Tags: ["demo"],
+			...(deps.route === undefined ? {} : { Meta: { route: deps.route } }),
 			Address: options.address,
 			Port: port,
 			Check: {

@@ -10,6 +10,13 @@ import { type Child, startChild } from "./child.ts";
 import type { Guard } from "./guard.ts";
 import type { Journal } from "./journal.ts";
 import type { DevOptions } from "./options.ts";
+import {
+	chooseHttpsPort,
+	clearProductionSettings,
+	explainMissingRoutes,
+	installAdvice,
+	sampleRoute,
+} from "./routing.ts";
 
 export type DevProxy = ReturnType<typeof createProxy>;
 
@@ -27,21 +34,30 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	const address = hostPort(options.address, options.proxyPort);
 	const version = readHaproxyVersion(options.haproxy);
 	const installed = version !== "";
+	const whyNoRoutes = explainMissingRoutes(options, version);
+	const servesRoutes = whyNoRoutes === "";
 
 	const args = [
-		...[options.templateProgram, "balancer", "-names-only", `-data-dir=${dataDir}`, `-destination=${file}`],
+		...[options.templateProgram, "balancer", `-data-dir=${dataDir}`, `-destination=${file}`],
 		...[`-bind=${options.address}`, `-http-port=${options.proxyPort}`, `-program=${options.haproxy}`],
 		...[`-consul-addr=${hostPort(options.address, options.httpPort)}`, "-log-level=info", `-no-commands=${!installed}`],
 		...(options.template === undefined ? [] : [`-source=${options.template}`]),
 	];
 	// The default service receives requests for an IP address or localhost. DISCO_COMPAT is cleared, so that the balancer
 	// does not inherit the user's value.
-	const env = { HAPROXY_BIND: address, HAPROXY_SOCKET_DIR: dataDir, HAPROXY_DEFAULT_SERVICE: "api", DISCO_COMPAT: "" };
+	const env = {
+		HAPROXY_BIND: address,
+		HAPROXY_SOCKET_DIR: dataDir,
+		HAPROXY_DEFAULT_SERVICE: "api",
+		DISCO_COMPAT: "",
+		...(servesRoutes ? { ...clearProductionSettings(process.env), DISCO_DEV_ROUTE: sampleRoute } : {}),
+	};
 
 	const readConfig = () => (existsSync(file) ? readFileSync(file, "utf8") : "");
 	const stopping = new AbortController();
 	let child: Child | undefined;
 	let isRunning = false;
+	let httpsPort = 0;
 	// The first error since HAProxy last started or reloaded, or an empty string. The web UI shows it.
 	let problem = "";
 
@@ -55,13 +71,18 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 			journal.report("proxy", isRunning ? "HAProxy reloaded" : `HAProxy listens on ${address}`);
 			[isRunning, problem] = [true, ""];
 		} else if (event === "rendered") {
-			journal.report("file", `rendered haproxy.cfg: ${summarizeConfig(readConfig())}`);
+			const config = servesRoutes ? selectNamedBackends(readConfig()) : readConfig();
+			journal.report("file", `rendered haproxy.cfg: ${summarizeConfig(config)}`);
 		}
 	}
 
 	/** Runs the balancer until it exits, and returns a message that describes the exit. */
 	async function runOnce(): Promise<string> {
-		child = startChild({ command: process.execPath, args, env, guard, onLine });
+		if (servesRoutes) httpsPort = await chooseHttpsPort(options.address, httpsPort);
+		if (stopping.signal.aborted) return "the balancer was stopped";
+
+		const mode = servesRoutes ? ["-by-name", `-https-port=${httpsPort}`] : ["-names-only"];
+		child = startChild({ command: process.execPath, args: [...args, ...mode], env, guard, onLine });
 		const exitMessage = `the balancer exited (${(await child?.ended) ?? "it could not be started"})`;
 		[isRunning, problem] = [false, problem || exitMessage];
 		return exitMessage;
@@ -76,6 +97,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 
 	return {
 		installed,
+		servesRoutes,
 		start: () => void runWithRestarts(),
 		/** Returns HAProxy's state and configuration for the web UI. */
 		status: () => ({
@@ -83,9 +105,14 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 			Running: isRunning,
 			Version: version,
 			Address: address,
+			HTTPPort: options.proxyPort,
+			HTTPSPort: httpsPort,
+			WhyNoRoutes: whyNoRoutes,
 			File: file,
 			Config: readConfig(),
-			Problem: installed ? problem : `${options.haproxy} is not installed; the web UI shows the rendered file`,
+			Problem: installed
+				? problem
+				: `${options.haproxy} is not installed, so the file is only rendered. ${installAdvice}.`,
 		}),
 		async stop() {
 			stopping.abort();
@@ -99,6 +126,12 @@ function readHaproxyVersion(program: string): string {
 	const result = spawnSync(program, ["-v"], { encoding: "utf8", timeout: 5_000 });
 	if (result.error !== undefined || result.status !== 0) return "";
 	return /version (\d[\d.]*)/i.exec(result.stdout)?.[1] ?? "unknown";
+}
+
+/** Returns the backends of the services' names. Those of routes are left out, because they contain internal servers. */
+function selectNamedBackends(text: string): string {
+	const sections = text.split(/^(?=\S)/m);
+	return sections.filter((section) => /^backend \S+_backend\s/.test(section)).join("");
 }
 
 /** Summarizes an HAProxy configuration, for example as `2 servers for api, web`. */

@@ -16,7 +16,8 @@ import { createInstances, hostInUrl, type Instances } from "./instances.ts";
 import { createJournal, type Journal } from "./journal.ts";
 import type { DevOptions } from "./options.ts";
 import { createProxy, type DevProxy } from "./proxy.ts";
-import { waitForProxy } from "./wait-for-proxy.ts";
+import { sampleRoute } from "./routing.ts";
+import { waitForProxy, waitForRoute } from "./wait-for-proxy.ts";
 
 /** Stops one program, or releases one resource. */
 type Closer = () => Promise<void> | void;
@@ -81,7 +82,8 @@ async function startPrograms(
 	proxy = createProxy(options, dir.data, guard, journal);
 	if (proxy.installed) await requireFreePort(options);
 
-	instances = createInstances({ ids: ["api-1", "api-2"], options, client, guard, journal });
+	const route = proxy.servesRoutes ? sampleRoute : undefined;
+	instances = createInstances({ ids: ["api-1", "api-2"], route, options, client, guard, journal });
 	const watching = new AbortController();
 	closers.push(() => watching.abort());
 	void reportHealthChanges(client, "api", journal, watching.signal);
@@ -98,6 +100,9 @@ async function startPrograms(
 			"note",
 			`HAProxy is not serving http://${proxyAddress}/ yet; see the web UI for its configuration and state`,
 		);
+	} else if (proxy.servesRoutes && !(await waitForRoute(client, stopped))) {
+		if (stopped.aborted) return;
+		journal.report("note", 'the balancer has not reported a working route yet; run "disco routes" to see why');
 	}
 
 	io.stdout(formatWelcome(options, proxy, instances, journal, nodeClock.monotonicMs() - startedAtMs));
@@ -156,12 +161,15 @@ function formatWelcome(
 	startupMs: number,
 ): string {
 	const host = hostInUrl(options.address);
-	const [firstInstance] = instances.status();
+	const [firstInstance, secondInstance] = instances.status();
 	const dig = `dig @${options.address} -p ${options.dnsPort}`;
 	const usesDefaultAddress = options.httpPort === 8500 && options.address === "127.0.0.1";
 	const envPrefix = usesDefaultAddress ? "" : `DISCO_HTTP_ADDR=${host}:${options.httpPort} `;
 	// After `npm start` in a clone, the programs are not on the PATH.
 	const program = process.argv[1] === resolve("dist/disco.js") ? "node dist/disco.js" : "disco";
+	const { WhyNoRoutes: whyNoRoutes, HTTPSPort: httpsPort } = proxy.status();
+	const sampleUrl = new URL(sampleRoute);
+	sampleUrl.port = String(options.proxyPort);
 
 	const rows = [
 		["Web UI", `http://${host}:${options.httpPort}/ui/`],
@@ -173,6 +181,7 @@ function formatWelcome(
 				? `http://${host}:${options.proxyPort}/`
 				: `${options.haproxy} is not installed; the web UI shows the rendered file`,
 		],
+		["Routes", whyNoRoutes || `${sampleUrl} (routes with HTTPS use port ${httpsPort})`],
 		["File", `${options.dir}/haproxy.cfg`],
 	];
 
@@ -181,6 +190,12 @@ function formatWelcome(
 		`curl http://${host}:${options.httpPort}/v1/health/service/api?passing`,
 		`${dig} api.service.consul SRV`,
 		...(proxy.installed ? [`${dig} api.haproxy.service.consul`] : []),
+		...(proxy.servesRoutes
+			? [
+					`${envPrefix}${program} routes`,
+					`${envPrefix}${program} services register -name=shop -port=${secondInstance?.Port} -meta=route=http://shop.localhost`,
+				]
+			: []),
 		`${envPrefix}${program} kv put greeting hello`,
 		`kill ${firstInstance?.PID ?? "PID"}    (stops api-1; it restarts after 10 s)`,
 	];

@@ -1,4 +1,5 @@
 import { get } from "node:http";
+import type { Client } from "../../../client/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { DevOptions } from "./options.ts";
@@ -14,10 +15,25 @@ const pauseMs = 50;
  * Waits until HAProxy serves the sample service, so that its URL works by the time it is printed. Returns false on a
  * timeout, or if `stopped` is aborted.
  */
-export async function waitForProxy({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
+export function waitForProxy({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
+	return waitUntil(() => respondsWithOk(address, proxyPort), stopped);
+}
+
+/**
+ * Waits until the balancer has reported a working route, so that `disco routes` and the web UI show it. Returns false
+ * on a timeout, or if `stopped` is aborted.
+ */
+export function waitForRoute(client: Client, stopped: AbortSignal): Promise<boolean> {
+	return waitUntil(async () => {
+		const { Routes: routes = [], Problems: problems } = await client.status.verdict({ routes: true });
+		return routes.some(({ State }) => State === "ok") && !problems.some(({ Code }) => Code === "balancer-down");
+	}, stopped);
+}
+
+async function waitUntil(isDone: () => Promise<boolean>, stopped: AbortSignal): Promise<boolean> {
 	const deadlineMs = nodeClock.monotonicMs() + waitMsMax;
 	while (!stopped.aborted && nodeClock.monotonicMs() < deadlineMs) {
-		if (await respondsWithOk(address, proxyPort)) return true;
+		if (await isDone()) return true;
 		await pause(pauseMs, nodeClock, stopped);
 	}
 	return false;
