@@ -18,6 +18,7 @@ export {
 	type Coordinate,
 	type CoordinateRecord,
 	type InstanceRecord,
+	isStarting,
 	type KvRecord,
 	type KvRevision,
 	type KvWrite,

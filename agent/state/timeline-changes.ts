@@ -1,18 +1,23 @@
 import { isMaintenanceCheck } from "../../lib/api/index.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord, SessionRecord } from "./records.ts";
+import { isStarting } from "./starting-checks.ts";
 import type { Change } from "./timeline.ts";
 
 /** Maximum length of the check output that an entry keeps. */
 const outputLengthMax = 200;
 
 /**
- * Returns the timeline entry for a check, or undefined if its status is unchanged. Here and in the functions below,
- * `before` is undefined if the record was created, and `after` is undefined if it was removed. Entries omit the fields
- * that do not apply.
+ * Returns the timeline entry for a check, or undefined if its status is unchanged. A first result that fails gets an
+ * entry too, although the check stays critical. Here and in the functions below, `before` is undefined if the record
+ * was created, and `after` is undefined if it was removed. Entries omit the fields that do not apply.
  */
 export function checkChange(before: CheckRecord | undefined, after: CheckRecord | undefined): Change | undefined {
 	const check = after ?? before;
-	if (check === undefined || before?.status === after?.status) return undefined;
+	if (check === undefined) return undefined;
+
+	const [wasStarting, isStartingNow] = [isStarting(before), isStarting(after)];
+	const hasFailedFirst = wasStarting && !isStartingNow && check.output !== "";
+	if (before?.status === after?.status && !hasFailedFirst) return undefined;
 
 	const { node, checkId, name, serviceId, serviceName, output, notes } = check;
 	// For a maintenance check, show the reason for the maintenance, which is stored in the notes.
@@ -26,6 +31,8 @@ export function checkChange(before: CheckRecord | undefined, after: CheckRecord 
 		...(before === undefined ? {} : { before: before.status }),
 		...(after === undefined ? {} : { after: after.status }),
 		...(text === "" ? {} : { output: text }),
+		...(wasStarting ? { starting: "before" } : {}),
+		...(isStartingNow ? { starting: "after" } : {}),
 	};
 }
 

@@ -20,6 +20,8 @@ export interface ChangeRecord {
 	/** The value after the change. Absent if the object was removed, and null if it exists but its value is unknown. */
 	readonly after?: string | null | undefined;
 	readonly output?: string;
+	/** Says which of the two statuses is `critical` only because the check had no result yet. */
+	readonly starting?: "before" | "after" | undefined;
 	readonly author?: string;
 	readonly note?: string;
 	/** Set if the entry summarizes several changes (to a flapping object, or to many keys in one write): their number. */

@@ -268,6 +268,8 @@ export class Timeline {
 		for (const position of recent) this.#remove(position);
 
 		record.before = oldest.before;
+		if (record.starting === "before" || oldest.starting === "before")
+			record.starting = oldest.starting === "before" ? "before" : undefined;
 		record.changes = changes;
 		record.firstMs = oldest.firstMs ?? oldest.timeMs;
 		this.#append(record, object);

@@ -31,6 +31,11 @@ export interface TimelineEntry {
 	readonly After?: string | null;
 	/** The first line of the check's output. */
 	readonly Output?: string;
+	/**
+	 * Set if the status in `Before` or `After` is `critical` only because the check had no result yet. Servers up to
+	 * 0.8.0 do not report this.
+	 */
+	readonly Starting?: "before" | "after";
 	/** Who made the change, if known. */
 	readonly Author?: string;
 	/** The note that the author attached to the change. */

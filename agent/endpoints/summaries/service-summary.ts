@@ -2,7 +2,7 @@ import { type BriefServiceSummary, type ServiceSummary, stateOfService } from ".
 import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
 import { unpublishedPortKey } from "../../../lib/catalog/unpublished-port.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
-import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
+import { type CheckRecord, type InstanceRecord, isStarting } from "../../state/index.ts";
 import { changedAtField, failureReason, instanceState, worseCheck } from "./health.ts";
 
 /** The metadata key under which tools such as Nomad identify themselves. */
@@ -34,10 +34,15 @@ export function* summarizeService(
 	let worstCheck: CheckRecord | undefined;
 	let isConnectNative = false;
 	let hasRoutes = false;
+	let startingCount = 0;
 
 	yield* forEachInSteps(instances, (instance) => {
 		const { node, service } = instance;
-		instanceCounts[instanceState(instance)]++;
+		const state = instanceState(instance);
+		instanceCounts[state]++;
+		if (state === "critical" && instance.checks.every((check) => check.status !== "critical" || isStarting(check)))
+			startingCount++;
+
 		instancesPerNode.set(node.node, (instancesPerNode.get(node.node) ?? 0) + 1);
 		for (const tag of service.tags ?? []) tags.add(tag);
 
@@ -97,6 +102,7 @@ export function* summarizeService(
 	// times slower.
 	Object.assign(digest, changedAtField(changedMs));
 	if (kind !== "") Object.assign(digest, { Kind: kind });
+	if (startingCount > 0) Object.assign(digest, { InstancesStarting: startingCount });
 	if (hasRoutes) Object.assign(digest, { HasRoutes: true });
 	if (unpublished.length > 0) Object.assign(digest, { Unpublished: unpublished });
 	return Object.freeze(digest);

@@ -1,6 +1,6 @@
 import { reasonOfCheck } from "../../../lib/api/index.ts";
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
-import type { CheckRecord, InstanceRecord, ServiceRecord } from "../../endpoints/index.ts";
+import { type CheckRecord, type InstanceRecord, isStarting, type ServiceRecord } from "../../endpoints/index.ts";
 import { checkJson, type RecordJson, type Struct, serviceJson } from "../../structs/index.ts";
 
 /**
@@ -23,7 +23,8 @@ export function bareCheckJson(check: CheckRecord): Struct {
 export function briefCheckJson(check: CheckRecord): Struct {
 	const { Notes: _notes, Output: _output, Definition: _definition, ...rest } = checkJson.shape(check);
 	if (check.status === "passing") return rest;
-	return { ...rest, Output: reasonOfCheck(check.output, check.notes, "") };
+	// Notes would look like the result that a starting check does not have yet.
+	return { ...rest, Output: reasonOfCheck(check.output, isStarting(check) ? "" : check.notes, "") };
 }
 
 /**

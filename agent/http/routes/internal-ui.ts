@@ -80,7 +80,13 @@ const briefServiceFields = [
 		"ExternalSources",
 		"InstanceCount",
 	] as const),
-	...(["InstancesPassing", "InstancesWarning", "InstancesCritical", "InstancesMaintenance"] as const),
+	...([
+		"InstancesPassing",
+		"InstancesWarning",
+		"InstancesCritical",
+		"InstancesMaintenance",
+		"InstancesStarting",
+	] as const),
 	...(["InstancesUnchecked", "ChecksPassing", "ChecksWarning", "ChecksCritical", "HasRoutes", "Unpublished"] as const),
 ] satisfies readonly (keyof BriefServiceSummary)[];
 

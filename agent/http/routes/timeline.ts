@@ -117,6 +117,7 @@ function entryJson(change: ChangeRecord) {
 		Before: before,
 		After: after,
 		Output: output,
+		Starting: change.starting,
 		Author: author,
 		Note: note,
 		Changes: changes,

@@ -385,6 +385,9 @@ export class CatalogTables {
 		if (change === undefined) return;
 
 		this.#timeline.add(change);
+		// A first result that fails leaves the status as it was.
+		if (change.before === change.after) return;
+
 		if (change.serviceName !== undefined) this.#touchService(change.serviceName);
 		else {
 			// A node check affects the health of the node and of every service on it.

@@ -8,6 +8,7 @@ import {
 	worstOf,
 } from "../../../lib/api/index.ts";
 import { extractCause, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
+import { awaitsFirstResult } from "../../../lib/catalog/first-result.ts";
 
 /**
  * The label that is printed for each instance state, from worst to best. `none` means that the instance has no checks
@@ -28,6 +29,8 @@ export interface Instance {
 	readonly Address: string;
 	readonly Port: number;
 	readonly State: (typeof stateLabels)[HealthState];
+	/** Set if the instance is `DOWN` only because its checks have no result yet. */
+	readonly Starting?: true;
 	readonly Tags: readonly string[];
 	/** The reasons why its checks fail, worst first. */
 	readonly Causes: readonly string[];
@@ -45,6 +48,7 @@ export function listInstances(entries: readonly ServiceEntry[]): readonly Instan
 			// The API omits port 0.
 			Port: Service.Port || 0,
 			State: stateLabels[instanceState(Checks)],
+			...(isStarting(Checks) ? { Starting: true as const } : {}),
 			Tags: Service.Tags ?? [],
 			Causes: failingChecks(Checks).map(describeFailure),
 		}))
@@ -76,6 +80,11 @@ const checkState = ({ CheckID, Status }: Check) => stateOfCheck(CheckID, Status)
 function instanceState(checks: readonly Check[]): HealthState {
 	const hasServiceCheck = checks.some(({ ServiceID }) => ServiceID !== "");
 	return worstOf(checks.map(checkState), hasServiceCheck);
+}
+
+function isStarting(checks: readonly Check[]): boolean {
+	const critical = checks.filter(({ Status }) => Status === "critical");
+	return critical.length > 0 && critical.every(awaitsFirstResult);
 }
 
 /** Returns the checks that are not passing, worst first. */

@@ -75,9 +75,9 @@ export function formatServiceDetails(
 function formatInstances(instances: readonly Instance[], width: number): string {
 	if (instances.length === 0) return "";
 
-	const rows = instances.map(({ ID, State, Node, Address, Port, Tags }) => [
+	const rows = instances.map(({ ID, State, Starting, Node, Address, Port, Tags }) => [
 		ID,
-		State,
+		Starting ? "starting" : State,
 		Node,
 		Port === 0 ? Address : hostPort(Address, Port),
 		Tags.join(",") || "-",

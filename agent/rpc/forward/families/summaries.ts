@@ -47,6 +47,7 @@ const serviceSummaryDecoder = objectWith(
 	},
 	{
 		Kind: text,
+		InstancesStarting: number,
 		ChangedAt: text,
 		Tags: listOf(text),
 		ExternalSources: listOf(text),

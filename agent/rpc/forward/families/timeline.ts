@@ -44,6 +44,7 @@ const changeDecoder = objectOf(
 		before: text,
 		after: text,
 		output: text,
+		starting: text,
 		author: text,
 		note: text,
 		changes: number,
