@@ -18,6 +18,8 @@ interface Settings {
 	readonly dashboards: { readonly service?: string; readonly instance?: string; readonly node?: string };
 	/** Whether `disco dev` runs this agent. */
 	readonly dev: boolean;
+	/** Whether this is a development agent (`-dev` or `disco dev`), which no other server can join. */
+	readonly inMemory: boolean;
 }
 
 const settingsJson = document.querySelector<HTMLMetaElement>('meta[name="disco-settings"]')?.content ?? "{}";

@@ -1,13 +1,6 @@
-import type {
-	AutopilotState,
-	BriefServiceSummary,
-	HealthCounts,
-	MergedRoute,
-	Problem,
-	TimelineEntry,
-} from "../lib/api/index.ts";
+import type { AutopilotState, BriefServiceSummary, MergedRoute, Problem, TimelineEntry } from "../lib/api/index.ts";
 import { unknownCodes } from "../lib/api/problems.ts";
-import { describeCounts, type State, stateOfCounts } from "./health.ts";
+import { type Counts, describeCounts, type State, stateOfCounts } from "./health.ts";
 
 // Derives the states of servers, services and routes from the agent's responses. All pages use these states, so that
 // the navigation and the lists agree. The overall status is not derived here, because the agent computes it.
@@ -88,8 +81,10 @@ export function buildServiceStates(
 	const lostServerByService = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
 
 	const present = summaries.map((summary): ServiceState => {
-		const { Name: name, Reason: reason, ChangedAt: changed } = summary;
+		const { Name: name, ChangedAt: changed } = summary;
 		const counts = toHealthCounts(summary);
+		const isOnlyStarting = counts.starting !== 0 && counts.critical + counts.warning + counts.maintenance === 0;
+		const reason = isOnlyStarting ? "Starting: a check has no result yet" : summary.Reason;
 		const server = lostServerByService.get(name);
 		// The services that are still in the map after this loop have no instances left.
 		lostServerByService.delete(name);
@@ -118,9 +113,11 @@ export function buildServiceStates(
 	return [...present, ...fullyLost].filter(({ name }) => name !== serversService);
 }
 
-function toHealthCounts(service: BriefServiceSummary): HealthCounts {
+function toHealthCounts(service: BriefServiceSummary): Counts {
+	const { InstancesStarting: starting = 0 } = service;
 	return {
-		critical: service.InstancesCritical,
+		starting,
+		critical: service.InstancesCritical - starting,
 		warning: service.InstancesWarning,
 		passing: service.InstancesPassing,
 		maintenance: service.InstancesMaintenance,

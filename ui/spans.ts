@@ -1,11 +1,13 @@
-import { type HealthState, severity, stateOfCheck, type TimelineEntry } from "../lib/api/index.ts";
+import { stateOfCheck as stateOfStatus, type TimelineEntry } from "../lib/api/index.ts";
+import type { CheckFacts } from "../lib/catalog/first-result.ts";
+import { type State, severity, stateOfCheck } from "./health.ts";
 
 /** A period during which the state did not change. Times are in milliseconds since the Unix epoch. */
 export interface Span {
 	readonly fromMs: number;
 	readonly toMs: number;
 	/** Undefined if nothing existed, or if the state is not known. */
-	readonly state: HealthState | undefined;
+	readonly state: State | undefined;
 	/** The reason for the state, such as the first line of a check's output. */
 	readonly reason: string;
 }
@@ -16,10 +18,7 @@ export interface Range {
 }
 
 /** The current state of a check. */
-interface Check {
-	readonly CheckID: string;
-	readonly Status: string;
-	readonly Output?: string;
+interface Check extends CheckFacts {
 	readonly Notes?: string;
 }
 
@@ -83,7 +82,7 @@ function buildCheckSpans(
 ): readonly Span[] {
 	const spans: Span[] = [];
 	let until = toMs;
-	let state = current === undefined ? undefined : stateOfCheck(current.CheckID, current.Status);
+	let state = current === undefined ? undefined : stateOfCheck(current);
 	let reason = (current?.Output || current?.Notes || "").trim().split("\n", 1)[0] ?? "";
 
 	// Records the span from `time` to `until`, and moves `until` back to the start of that span.
@@ -105,7 +104,8 @@ function buildCheckSpans(
 			closeSpan(Date.parse(first));
 		}
 
-		state = before == null ? undefined : stateOfCheck(id, before);
+		state = before == null ? undefined : stateOfStatus(id, before);
+		if (entry.Starting === "before") state = "starting";
 		reason = "";
 	}
 
@@ -118,7 +118,7 @@ function findWorstState(spans: readonly Span[]): Pick<Span, "state" | "reason"> 
 	const maintenance = spans.find(({ state }) => state === "maintenance");
 	const [worst] = spans.toSorted((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
 	const { state, reason } = maintenance ?? worst ?? { state: undefined, reason: "" };
-	return { state, reason: state === "passing" ? "" : reason };
+	return { state, reason: state === "passing" || state === "starting" ? "" : reason };
 }
 
 /**
@@ -131,9 +131,9 @@ export function buildCells(
 	count: number,
 ): readonly (Span | undefined)[] {
 	const cellMs = (toMs - fromMs) / count;
-	const worstFirst = spans
-		.filter(({ state }) => state !== undefined)
-		.sort((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
+	// A short start must not hide the minutes in which the instance was healthy.
+	const rank = ({ state = "none" }: Span) => (state === "starting" ? Number.MAX_SAFE_INTEGER : severity[state]);
+	const worstFirst = spans.filter(({ state }) => state !== undefined).sort((a, b) => rank(a) - rank(b));
 
 	return Array.from({ length: count }, (_, at) =>
 		worstFirst.find((span) => span.fromMs < fromMs + (at + 1) * cellMs && span.toMs > fromMs + at * cellMs),

@@ -56,6 +56,7 @@ export function httpConfig(
 		nodeName: config.nodeName,
 		datacenter: config.datacenter,
 		pretty: config.dev,
+		isInMemory: config.dev,
 		scriptChecks: config.scriptChecks.api,
 		compat: config.compat,
 		get defaultAclPolicy() {

@@ -63,7 +63,7 @@ describe("the page of a cluster in Chromium", () => {
 	});
 
 	inEachView(
-		"task 14: names the leader, and says that no server may fail",
+		"task 14: names the leader, and says that no server is spare",
 		() => ui,
 		"",
 		async (page, { width }) => {

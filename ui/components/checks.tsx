@@ -1,5 +1,5 @@
-import { type HealthCheck, isMaintenanceCheck, reasonOfCheck, severity } from "../../lib/api/index.ts";
-import { stateOfCheck } from "../health.ts";
+import { type HealthCheck, isMaintenanceCheck, reasonOfCheck } from "../../lib/api/index.ts";
+import { severity, stateOfCheck } from "../health.ts";
 
 export type Check = Pick<HealthCheck, "CheckID" | "Name" | "Status"> & Partial<HealthCheck>;
 
@@ -30,15 +30,15 @@ export function Outputs({ checks }: { readonly checks: readonly Check[] }) {
 						{[checkName(check), check.Interval && `every ${check.Interval}`, check.Notes].filter(Boolean).join(", ")}
 						{"\n"}
 					</span>
-					{check.Output?.trimEnd()}
+					{check.Output?.trimEnd() || (stateOfCheck(check) === "starting" && "No result yet")}
 				</span>
 			))}
 		</pre>
 	);
 }
 
-/** Returns the reason why the worst check is failing, or an empty string if all pass. */
+/** Returns the reason why the worst check is failing, or an empty string if none has failed. */
 export function worstReason(checks: readonly Check[]): string {
-	const [worst] = worstFirst(checks.filter(({ Status: status }) => status !== "passing"));
+	const [worst] = worstFirst(checks.filter((check) => !["passing", "starting"].includes(stateOfCheck(check))));
 	return worst === undefined ? "" : reasonOfCheck(worst.Output ?? "", worst.Notes ?? "", checkName(worst));
 }

@@ -1,5 +1,4 @@
-import { severity } from "../../lib/api/index.ts";
-import type { State } from "../health.ts";
+import { type State, severity } from "../health.ts";
 import { getParameter, setParameter } from "../router.ts";
 import { Choice, SearchField, Segments } from "./choices.tsx";
 import { Icon } from "./icon.tsx";
@@ -12,6 +11,7 @@ const stateOptions = [
 	["critical", "Down"],
 	["warning", "Warning"],
 	["maintenance", "In maintenance"],
+	["starting", "Starting"],
 	["passing", "Healthy"],
 	["none", "No checks"],
 ] as const;

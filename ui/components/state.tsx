@@ -7,6 +7,7 @@ export const stateLabels: Readonly<Record<State, string>> = {
 	warning: "Warning",
 	passing: "Healthy",
 	maintenance: "In maintenance",
+	starting: "Starting",
 	none: "No checks",
 };
 
@@ -21,6 +22,7 @@ const shapes: Readonly<Record<State, readonly [outline: string, mark: string]>> 
 	],
 	passing: [circle, "M5.1 8.2l2 2 3.8-4.2"],
 	maintenance: ["M1 4q0-3 3-3h8q3 0 3 3v8q0 3-3 3H4q-3 0-3-3z", "M6.2 5.4v5.2m3.6-5.2v5.2"],
+	starting: [circle, "M8 4.6V8l2.3 1.5"],
 	none: [circle, "M5.4 8h5.2"],
 };
 

@@ -3,7 +3,7 @@ import { useEffect } from "preact/hooks";
 import type { Timeline, TimelineEntry } from "../../lib/api/index.ts";
 import { interruption } from "../api/live.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
-import type { State } from "../health.ts";
+import { type State, stateOfCheck } from "../health.ts";
 import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
 import { type Check, worstReason } from "./checks.tsx";
 import { Segments } from "./choices.tsx";
@@ -38,7 +38,7 @@ const minuteMs = 60_000;
  */
 export function useTimelineHistory(kind: "service" | "node", name: string, checks: Checks): void {
 	const { minutes } = chosenRange();
-	const statuses = checks.map(({ CheckID: id, Status: status }) => `${id} ${status}`).join("\n");
+	const statuses = checks.map((check) => `${check.CheckID} ${stateOfCheck(check)}`).join("\n");
 
 	useEffect(() => {
 		const controller = new AbortController();
@@ -125,6 +125,10 @@ interface CurrentStateProps {
 
 const problemNouns = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
 
+function isProblem(state: State | undefined): state is keyof typeof problemNouns {
+	return state !== undefined && Object.hasOwn(problemNouns, state);
+}
+
 /** Shows the current state or its cause, and how long it has lasted: `Healthy for 38 min, after maintenance`. */
 export function CurrentState({ state, checks, spans }: CurrentStateProps) {
 	// Find the last span with a different state. If the history does not end in the current state, it is out of date, and
@@ -132,20 +136,17 @@ export function CurrentState({ state, checks, spans }: CurrentStateProps) {
 	const previous = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
 	const duration = previous === undefined ? "" : ` for ${formatAge(previous.toMs)}`;
 
-	if (state !== "passing" && state !== "none") {
+	if (isProblem(state)) {
 		return (
-			<>
+			<span class="why">
 				<Reason state={state} text={worstReason(checks)} />
 				{duration}
-			</>
+			</span>
 		);
 	}
 
 	// Mention the previous state only if it was a problem.
-	const after =
-		previous?.state === undefined || previous.state === "passing" || previous.state === "none"
-			? ""
-			: `, after ${problemNouns[previous.state]}`;
+	const after = isProblem(previous?.state) ? `, after ${problemNouns[previous.state]}` : "";
 	return <>{stateLabels[state] + duration + after}</>;
 }
 
@@ -153,7 +154,7 @@ export function Legend() {
 	return (
 		<ul class="legend">
 			<li>Each bar shows the worst state in {chosenRange().minutes / cellCount} minutes.</li>
-			{(["passing", "warning", "critical", "maintenance", "none"] as const).map((state) => (
+			{(["passing", "warning", "critical", "maintenance", "starting", "none"] as const).map((state) => (
 				<li key={state}>
 					<span class="strip">
 						<i class={state} />

@@ -42,6 +42,8 @@ export interface HttpConfig extends Partial<HttpSettings> {
 	readonly datacenter: string;
 	/** Whether every JSON response is indented and ends with a newline, as in dev mode. */
 	readonly pretty: boolean;
+	/** Whether the agent runs with `-dev`, so that no other server can join it. */
+	readonly isInMemory?: boolean;
 	/** Whether checks that run a command may be registered. Otherwise they are rejected with 500, as in Consul. */
 	readonly scriptChecks: boolean;
 	/**

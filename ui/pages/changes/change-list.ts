@@ -102,6 +102,6 @@ function groupKey(entry: TimelineEntry): string {
 
 	// Checks must have the same old and new status. Instances and nodes only need to be all added, all removed or all
 	// updated.
-	const change = kind === "check" ? [before, after] : [before === undefined, after === undefined];
+	const change = kind === "check" ? [before, after, entry.Starting] : [before === undefined, after === undefined];
 	return JSON.stringify([kind, Math.floor(Date.parse(time) / minuteMs), service ?? check, ...change]);
 }

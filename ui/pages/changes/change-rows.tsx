@@ -184,7 +184,7 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 	if (incident !== undefined) return <IncidentSummary incident={incident} />;
 	if (deployedProject(entry) !== undefined) return <span title={note}>{note}</span>;
 
-	const state = stateOfCheck(check, after ?? "passing");
+	const state = entry.Starting === "after" ? "starting" : stateOfCheck(check, after ?? "passing");
 	const attribution = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
 
 	return (

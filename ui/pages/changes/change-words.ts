@@ -52,8 +52,9 @@ export function describeChange(group: Group): string {
 			const title = `Check “${checkName({ CheckID: check, Name: name })}”`;
 			if (isRemoved) return `${title} removed`;
 
-			const prefix = isNew ? `${title} added:` : `${statusLabel(before)} →`;
-			return `${prefix} ${statusLabel(after)?.toLowerCase()}`;
+			const from = entry.Starting === "before" ? "Starting" : statusLabel(before);
+			const to = entry.Starting === "after" ? "starting" : statusLabel(after)?.toLowerCase();
+			return isNew ? `${title} added: ${to}` : `${from} → ${to}`;
 		}
 		case "service":
 		case "node":

@@ -15,6 +15,10 @@ import { formatFailureTolerance, toleranceAdvice } from "./tolerance.ts";
 
 const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=ADDRESS";
 
+const devAgentText = "This development agent is the only server. It keeps its state in memory, and loses it on exit.";
+
+const showsDevAgent = () => settings.inMemory && currentPage.value.datacenter === settings.datacenter;
+
 /** Shows the leader, the servers and members, and how many servers can fail. */
 export function ClusterSection() {
 	const live = useLive(readCluster).value;
@@ -26,7 +30,7 @@ export function ClusterSection() {
 			<Title
 				text="Cluster"
 				badge={servers && <StatusBadges state={servers} />}
-				about={servers && toleranceAdvice(servers)}
+				about={servers && (showsDevAgent() ? devAgentText : toleranceAdvice(servers))}
 			/>
 			{lostServers.value.map((server) => (
 				<LostServerCard key={server.name} server={server} />
@@ -41,7 +45,9 @@ function StatusBadges({ state }: { readonly state: AutopilotState }) {
 	return (
 		<>
 			<Badge state={leader === undefined ? "critical" : "passing"} text={`Leader: ${leader?.Name ?? "none"}`} />
-			<Badge state={state.FailureTolerance === 0 ? "warning" : "passing"} text={formatFailureTolerance(state)} />
+			{!showsDevAgent() && (
+				<Badge state={state.FailureTolerance === 0 ? "warning" : "passing"} text={formatFailureTolerance(state)} />
+			)}
 		</>
 	);
 }
@@ -53,7 +59,7 @@ function Details({ servers, members, datacenters }: Cluster) {
 			{"Leader" in servers ? (
 				<Section title="Servers">
 					<Servers state={servers} members={members} />
-					{servers.Voters.length === 1 && (
+					{servers.Voters.length === 1 && !showsDevAgent() && (
 						<p class="empty">
 							To add two servers, run this on each, with the address of this server: <Command text={joinCommand} />
 						</p>

@@ -1,5 +1,4 @@
 import { useRef } from "preact/hooks";
-import { severity } from "../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { type BriefNode, useFullChecks, useNode } from "../../api/catalog.ts";
 import { describeVersion, isServer, useMembers } from "../../api/members.ts";
@@ -22,7 +21,7 @@ import {
 	useTimelineHistory,
 } from "../../components/timeline-bars.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
-import { stateOfCheck, stateOfInstance, stateOfNode } from "../../health.ts";
+import { severity, stateOfCheck, stateOfInstance, stateOfNode } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
 import { LostServerCard } from "../cluster/lost-servers.tsx";

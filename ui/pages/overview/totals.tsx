@@ -29,6 +29,7 @@ const problemWords = [
 	["critical", "down"],
 	["warning", "degraded"],
 	["maintenance", "in maintenance"],
+	["starting", "starting"],
 ] as const;
 
 /**

@@ -1,5 +1,6 @@
 import { balancerCodes } from "../../../lib/api/problems.ts";
 import { certificateText, type MergedRoute } from "../../../lib/routes/merge.ts";
+import { useDevProxy } from "../../api/dev.ts";
 import { balancers, liveVerdict, problems, routes } from "../../api/situation.ts";
 import { Command } from "../../components/copy.tsx";
 import { CloseButton, Dialog, showDialog } from "../../components/dialog.tsx";
@@ -9,6 +10,7 @@ import { List } from "../../components/list.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { Reason, StateIcon, StateText } from "../../components/state.tsx";
 import { linkTo } from "../../router.ts";
+import { settings } from "../../settings.ts";
 import { capitalize, pluralize } from "../../words.ts";
 import { summarizeStates } from "../summary.ts";
 import { Charts } from "./charts.tsx";
@@ -18,11 +20,21 @@ import { RouteLink } from "./route-link.tsx";
 import { Sparkline, useTrafficSummaries } from "./sparkline.tsx";
 import { formatRate } from "./traffic.ts";
 
-const exampleCommand = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";
+// `disco dev` runs no registrator, so it would not find a container.
+const [instructions, exampleCommand] = settings.dev
+	? [
+			"Register your application's port with a route. The balancer of disco dev then serves it.",
+			"disco services register -name=shop -port=3000 -meta=route=http://shop.localhost",
+		]
+	: [
+			"Set a port and a domain on a container. The registrator registers it, and every balancer then serves it.",
+			"docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE",
+		];
 
 /** Lists the addresses that the balancers serve, and what is wrong with them. */
 export function RoutesPage() {
 	const notices = problems.value.filter(({ Code }) => balancerCodes.includes(Code));
+	const whyNoRoutes = useDevProxy()?.WhyNoRoutes;
 	return (
 		<>
 			<Title text="Routes" about={summarizeStates(routes.value, "route")}>
@@ -47,8 +59,12 @@ export function RoutesPage() {
 			<Loaded live={liveVerdict.value}>
 				{() => {
 					if (routes.value.length > 0) return <Routes />;
+					if (whyNoRoutes) return <p class="empty">{whyNoRoutes}</p>;
 					// Do not claim that no routes exist if a balancer has a problem, or if ACLs may be hiding them.
 					if (notices.length > 0 || liveVerdict.value.isPartial) return undefined;
+
+					if (settings.dev && balancers.value.length === 0)
+						return <p class="empty">The balancer of disco dev has not reported yet. Its terminal shows any error.</p>;
 
 					return balancers.value.length === 0 ? (
 						<p class="empty">
@@ -68,7 +84,7 @@ export function RoutesPage() {
 function showInstructions(): void {
 	showDialog(
 		<Dialog title="How to add a route" isWide>
-			<p>Set a port and a domain on a container. The registrator registers it, and every balancer then serves it.</p>
+			<p>{instructions}</p>
 			<Command text={exampleCommand} />
 			<p class="actions">
 				<CloseButton>Close</CloseButton>

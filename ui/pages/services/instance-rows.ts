@@ -54,6 +54,7 @@ export function buildLostRows(server: LostServerInfo, changes: readonly Timeline
 export function instanceAddress({ Node: node, Service: service }: BriefEntry): string {
 	if (service.SocketPath) return service.SocketPath;
 	const host = service.Address || node.Address;
-	if (service.Port === 0) return host;
+	// The API omits port 0.
+	if (!service.Port) return host;
 	return host.includes(":") ? `[${host}]:${service.Port}` : `${host}:${service.Port}`;
 }

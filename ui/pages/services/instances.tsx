@@ -1,6 +1,5 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { severity } from "../../../lib/api/index.ts";
 import { type BriefEntry, useFullChecks } from "../../api/catalog.ts";
 import { lostServers } from "../../api/situation.ts";
 import { Outputs, worstFirst } from "../../components/checks.tsx";
@@ -22,6 +21,7 @@ import {
 	TimeChoice,
 	useTimelineHistory,
 } from "../../components/timeline-bars.tsx";
+import { severity } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import type { Span } from "../../spans.ts";
 import { pluralize } from "../../words.ts";

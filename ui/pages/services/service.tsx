@@ -1,5 +1,4 @@
 import { useRef } from "preact/hooks";
-import { countStates } from "../../../lib/api/index.ts";
 import { type BriefEntry, useInstances } from "../../api/catalog.ts";
 import { lostServers, routes, sumTraffic } from "../../api/situation.ts";
 import { CopyButton, copy } from "../../components/copy.tsx";
@@ -10,7 +9,7 @@ import { ServiceActions } from "../../components/service-actions.tsx";
 import { Badge } from "../../components/state.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
-import { describeCounts, stateOfCounts, stateOfInstance } from "../../health.ts";
+import { countStates, describeCounts, stateOfCounts, stateOfInstance } from "../../health.ts";
 import { currentPage, linkTo } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { DashboardLink } from "../dashboard-link.tsx";

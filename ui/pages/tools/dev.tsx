@@ -1,26 +1,11 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import type { DevStatus, ProxyStatus } from "../../api/dev.ts";
 import { pause } from "../../api/live.ts";
 import { fetchJson } from "../../api/request.ts";
 import { Section } from "../../components/page.tsx";
 import { Badge } from "../../components/state.tsx";
 import { Time } from "../../components/time.tsx";
-
-/** The response of `/v1/disco/dev`. */
-interface DevStatus {
-	readonly Proxy: ProxyStatus | null;
-	readonly Events: readonly { readonly Time: string; readonly Text: string }[];
-}
-
-interface ProxyStatus {
-	readonly Installed: boolean;
-	readonly Running: boolean;
-	readonly Version: string;
-	readonly Address: string;
-	readonly Problem: string;
-	readonly File: string;
-	readonly Config: string;
-}
 
 const eventsShownMax = 50;
 const pollMs = 1_000;

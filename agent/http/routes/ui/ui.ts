@@ -122,7 +122,8 @@ function pageSettings(contentPath: string, { config, permissions, devStatus }: H
 	const acls = permissions !== undefined;
 	const agent = acls ? { node: "", version: "" } : { node: config.nodeName, version };
 	const domain = config.dnsDomains?.[0] ?? "consul";
-	return { contentPath, datacenter: config.datacenter, domain, ...agent, acls, dev: devStatus !== undefined };
+	const mode = { dev: devStatus !== undefined, inMemory: config.isInMemory === true };
+	return { contentPath, datacenter: config.datacenter, domain, ...agent, acls, ...mode };
 }
 
 /**
