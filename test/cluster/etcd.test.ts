@@ -55,7 +55,10 @@ describe("three servers without disks whose log is in etcd", () => {
 
 		await eventually("the new leader has heard from every server", async () => {
 			const status = await disco("status", `-http-addr=${leader.host}:8500`);
-			expect(status).toMatchObject({ exitCode: 0, text: expect.stringMatching(/2 may fail.*Engine: +etcd 3\./s) });
+			expect(status).toMatchObject({
+				exitCode: 0,
+				text: expect.stringMatching(/loss of 2 servers.*Engine: +etcd 3\./s),
+			});
 			return true;
 		});
 	});

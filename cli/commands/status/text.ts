@@ -163,7 +163,7 @@ function formatHealthyCounts(healthy: VerdictOverview["Healthy"]): string {
 	return counts.join(", ");
 }
 
-/** Formats the leader's name (or else its address) and, if the servers are known, how many of them may fail. */
+/** Formats the leader's name (or else its address) and, if the servers are known, how many of them can fail. */
 function formatLeader({ Leader: leaderAddress, Servers: servers, FailureTolerance }: VerdictOverview): string {
 	if (leaderAddress === "") return "none";
 
@@ -173,7 +173,9 @@ function formatLeader({ Leader: leaderAddress, Servers: servers, FailureToleranc
 }
 
 function formatTolerance(count: number): string {
-	return count === 0 ? "no server may fail" : `${count} may fail`;
+	return count === 0
+		? "the cluster stops if a server fails"
+		: `the cluster survives the loss of ${count} ${count === 1 ? "server" : "servers"}`;
 }
 
 /**
