@@ -35,6 +35,7 @@ function follow(script: string): Promise<void> {
 beforeAll(() => succeed("sh", ["-c", 'echo "$0" | docker build -q -t hello -', helloDockerfile]), 120_000);
 afterEach(async () => {
 	await outcome("sh", ["-c", "docker ps -aq -f label=com.docker.compose.project=shop | xargs -r docker rm -f"]);
+	await outcome("sh", ["-c", "docker ps -aq -f ancestor=disco-demo-api | xargs -r docker rm -f"]);
 	await outcome("docker", ["rm", "-f", "disco", "proxy", "shop", "api", "guide-web-1"]);
 	await outcome("docker", ["volume", "rm", "disco", "shop_data"]);
 	await outcome("docker", ["network", "rm", "guide_default", "shop_default", "0-disco"]);
@@ -77,11 +78,26 @@ is_unchanged`;
 	return expectScript(script, { files, sharesNetwork: true, timeoutMs: 1_200_000 });
 });
 
-it("the README starts disco, and puts an application on a domain", options, () => {
-	const [start = ""] = readBlocks("README.md", "sh");
-	const inClone = start.replace("--target edge .", "--target edge ~/disco/");
-	return follow(`${inClone}\ndocker compose up -d; routed; ~/local/bin/disco kv put a b`);
-});
+it(
+	"the README starts disco, runs the three lines with both proxies, and puts an application on a domain",
+	options,
+	() => {
+		const [install = "", withHaproxy = "", withNginx = ""] = readBlocks("README.md", "sh|bash", "The three lines");
+		const isServed = `prints '"service":"api"' curl -sS http://api.localhost:8080/`;
+
+		return follow(`
+PATH=~/local/bin:$PATH
+cd ~/disco
+${install}
+${withChecks([withHaproxy], {
+	"until curl -fsS http://api.localhost": isServed,
+	"until curl -fsS http://127.0.0.1:5000": "prints Hello curl -sS http://127.0.0.1:5000/api/hello",
+})}
+${withChecks([withNginx], { "until curl": `${isServed}; prints 'Server: nginx' curl -sSi http://api.localhost:8080/` })}
+cd ~
+docker compose up -d; routed`);
+	},
+);
 
 it("disco-edge runs without the host's network", options, () => {
 	const start = readBlocks("docs/reference/edge.md", "bash", "Run without the host's network").join("");
