@@ -74,7 +74,8 @@ ${groupedFlagsHelp(balancerFlags, helpGroups)}
 Each option has an environment variable, such as DISCO_ACME_EMAIL. The prefix is DISCO_BALANCER_ for
 ${[...ambiguousFlags].map((name) => `-${name}`).join(", ")}.
 The options of disco-template, such as -consul-addr and -http, also work.
-Credentials can only be set in variables, such as CF_DNS_API_TOKEN, or DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC.
+Credentials can only be set in variables, such as CF_DNS_API_TOKEN, or DISCO_ACME_EAB_KID and
+DISCO_ACME_EAB_HMAC.
 `;
 
 /**

@@ -34,6 +34,8 @@ describe("command line", () => {
 		[["kv", "help", "get"], 0, /-separator/, /^$/],
 		[["-http-addr=a", "members"], 127, "", /as in disco COMMAND -http-addr=a/],
 		[["kv", "get", "-recurs", "a"], 1, "", /unknown option -recurs \(did you mean -recurse\?\)/],
+		[["status", "-consul-addr=a"], 1, "", /unknown option -consul-addr \(did you mean -http-addr\?\)/],
+		[["agent", "-config=a"], 1, "", /unknown option -config \(did you mean -config-file\?\)/],
 		[["toString"], 127, "", /unknown command "toString"/],
 		[["--help"], 0, /Usage: disco COMMAND/, /^$/],
 		[["version"], 0, /^disco v\d/, /^$/],

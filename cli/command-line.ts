@@ -4,7 +4,7 @@ import { type CommandEntry, type CommandIo, errorLine, isCompatible, isHelp, mis
 import { processIo } from "./process-io.ts";
 
 /** All commands. Each has its own file, which is loaded only when the command runs. */
-const commands: Readonly<Record<string, CommandEntry>> = {
+export const commands: Readonly<Record<string, CommandEntry>> = {
 	acl: {
 		summary: "Manage tokens and policies",
 		load: async () => (await import("./commands/acl.ts")).acl,

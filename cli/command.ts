@@ -1,7 +1,8 @@
 import { unknownCommandText } from "../lib/api/matched-texts.ts";
 import { hidePasswords } from "../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../lib/errors.ts";
-import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
+import { groupedFlagsHelp } from "../lib/options/flag-groups.ts";
+import { type FlagSpecs, flagsHelp, helpWidthMax, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
 import type { CommandIo } from "../lib/terminal/command-io.ts";
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
@@ -47,6 +48,8 @@ export function simpleCommand<const Specs extends FlagSpecs>(definition: {
 	/** Example command lines for the help. */
 	readonly examples?: readonly string[];
 	readonly flags: Specs;
+	/** The options that the help lists first. Only a command with many options needs this. */
+	readonly common?: readonly (keyof NoInfer<Specs> & string)[];
 	/**
 	 * Decides when words that begin with a dash are arguments rather than options, as in `kv put key -5`. Set it if an
 	 * argument other than the first may begin with a dash.
@@ -71,16 +74,21 @@ export function simpleCommand<const Specs extends FlagSpecs>(definition: {
 	};
 }
 
+interface HelpContent {
+	readonly about: string;
+	readonly examples?: readonly string[];
+	readonly flags: FlagSpecs;
+	readonly common?: readonly string[];
+}
+
 /** Returns usage, description, examples and options, in lines that fit the terminal. */
 export function helpText(
 	usage: string,
-	{
-		about,
-		examples = [],
-		flags,
-	}: { readonly about: string; readonly examples?: readonly string[]; readonly flags: FlagSpecs },
-	width: number,
+	{ about, examples = [], flags, common = [] }: HelpContent,
+	terminalWidth: number,
 ): string {
+	const width = Math.min(terminalWidth, helpWidthMax);
+
 	// Join the lines of each paragraph, so that they can be wrapped again. Indented paragraphs are examples and stay as
 	// they are.
 	const paragraphs = about
@@ -91,42 +99,32 @@ export function helpText(
 		`Usage: ${usage.trim()}\n`,
 		...paragraphs,
 		...(examples.length === 0 ? [] : [examples.map((line) => `  ${line}\n`).join("")]),
-		...optionGroups(flags, width),
+		...optionGroups(flags, common, width),
 	].join("\n");
 }
 
 const connectionFlags: FlagSpecs = clientFlags;
 
 /**
- * Returns the option sections of the help: first the command's specific options, then the connection options that
- * nearly every command has.
+ * Returns the option sections of the help: first the command's specific options, beginning with the `common` ones, then
+ * the connection options that nearly every command has.
  */
-function optionGroups(flags: FlagSpecs, width: number): readonly string[] {
+function optionGroups(flags: FlagSpecs, common: readonly string[], width: number): readonly string[] {
 	const entries = Object.entries(flags);
 	const isConnectionFlag = ([name, spec]: (typeof entries)[number]) => connectionFlags[name] === spec;
 	const specificFlags = entries.filter((entry) => !isConnectionFlag(entry));
 	const sharedFlags = entries.filter(isConnectionFlag);
 
+	const specific: FlagSpecs = Object.fromEntries(specificFlags);
+	const specificText =
+		common.length === 0 ? flagsHelp(specific, width) : groupedFlagsHelp(specific, { "Common options": common }, width);
+
 	return [
-		...(specificFlags.length === 0 ? [] : [optionLines(Object.fromEntries(specificFlags), width)]),
+		...(specificFlags.length === 0 ? [] : [`${specificText}\n`]),
 		...(sharedFlags.length === 0
 			? []
-			: [`Options for the connection to the agent:\n${optionLines(Object.fromEntries(sharedFlags), width)}`]),
+			: [`Options for the connection to the agent:\n${flagsHelp(Object.fromEntries(sharedFlags), width)}\n`]),
 	];
-}
-
-/** Formats the options in two columns. A long description wraps within its column. */
-function optionLines(flags: FlagSpecs, width: number): string {
-	return flagsHelp(flags)
-		.split("\n")
-		.map((line) => {
-			// Split the line into its first column (an option's name, or the indentation of a continued line) and its
-			// description.
-			const [, firstColumn, text] = /^( {2}-.*? {2,}| {8,})(\S.*)$/.exec(line) ?? [];
-			if (firstColumn === undefined || text === undefined || line.length <= width) return `${line}\n`;
-			return `${firstColumn}${wrapText(text, { indent: " ".repeat(firstColumn.length), width }).trimStart()}`;
-		})
-		.join("");
 }
 
 /**

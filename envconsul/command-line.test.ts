@@ -58,6 +58,7 @@ test("old names", () => {
 });
 
 test.each<[string[], string, string]>([
+	[["-ca-file", "x"], "FLAG_UNKNOWN", "unknown option -ca-file (did you mean -consul-ssl-ca-cert?)"],
 	[["-prefx", "x"], "FLAG_UNKNOWN", "unknown option -prefx (did you mean -prefix?)"],
 	[["-wait", "soon"], "FLAG_VALUE_INVALID", 'option -wait: "soon" is not MIN or MIN:MAX, such as 5s or 5s:20s'],
 	[["-wait", "5s:1s"], "FLAG_VALUE_INVALID", 'option -wait: "5s:1s" is not MIN or MIN:MAX, such as 5s or 5s:20s'],

@@ -480,8 +480,8 @@ export function usage(): string {
 	return [
 		"Usage: disco-env [options] command [argument...]",
 		"",
-		"Runs a command with KV keys, secrets and service addresses as environment variables, and restarts it",
-		"when one of them changes. Signals and the exit code are passed on.",
+		"Runs a command with KV keys, secrets and service addresses as environment variables, and restarts",
+		"it when one of them changes. Signals and the exit code are passed on.",
 		"",
 		"  disco-env -prefix service/api/prod flask run --host=0.0.0.0",
 		"  disco-env -prefix app -file /run/app.env -on-change signal=HUP nginx",
@@ -489,8 +489,9 @@ export function usage(): string {
 		"",
 		groupedFlagsHelp(specs, helpGroups),
 		"",
-		"Exit code: the command's, or 11 for a general error, 12 after the kill signal, 13 for an invalid option,",
-		"14 if a source cannot be read or the command cannot be started, 15 for an invalid configuration.",
+		"Exit code: the command's, or 11 for a general error, 12 after the kill signal, 13 for an invalid",
+		"option, 14 if a source cannot be read or the command cannot be started, 15 for an invalid",
+		"configuration.",
 		"",
 	].join("\n");
 }

@@ -17,6 +17,12 @@ test.each([
 test.each([
 	[[], "USAGE", "the registry URI is missing; for example, run disco-registrator consul://127.0.0.1:8500"],
 	[[uri, "more"], "USAGE", 'unexpected argument "more"; put the options first, followed by one registry URI'],
+	[["-consul-token-file=x", uri], "FLAG_UNKNOWN", "unknown option -consul-token-file (did you mean -token-file?)"],
+	[
+		["-http-addr=x", uri],
+		"FLAG_UNKNOWN",
+		"unknown option -http-addr; pass the agent's address as the registry URI, such as consul://127.0.0.1:8500",
+	],
 	[["-bogus", uri], "FLAG_UNKNOWN", "unknown option -bogus"],
 	[["--version", uri], "FLAG_UNKNOWN", "unknown option -version"],
 	[["-resync", "x", uri], "FLAG_VALUE_INVALID", 'option -resync: "x" is not a whole number'],

@@ -186,24 +186,38 @@ type CommandLine =
 	| { readonly kind: "help" }
 	| { readonly kind: "version" };
 
+const addressAdvice = "pass the agent's address as the registry URI, such as consul://127.0.0.1:8500";
+const tokenAdvice = "use -token-file, or set CONSUL_HTTP_TOKEN";
+
+/** The options of our other programs that the registrator receives in another way. */
+const flagAdvice = new Map([
+	["http-addr", addressAdvice],
+	["consul-addr", addressAdvice],
+	["token", tokenAdvice],
+	["consul-token", tokenAdvice],
+]);
+
 export function helpText(): string {
 	return `Usage: disco-registrator [options] <registry URI>
        disco-registrator diff [options] <registry URI>
 
-Registers the Docker containers of this host as services, and removes them when the containers stop.
-"diff" prints what would change (+ missing, - left over, ~ changed), and exits with 3 if there are any changes.
+Registers the Docker containers of this host as services, and removes them when the containers
+stop. "diff" prints what would change (+ missing, - left over, ~ changed), and exits with 3 if
+there are any changes.
 
   disco-registrator consul://127.0.0.1:8500
 
 Registry URIs:
-  consul://HOST:PORT           services of a disco or Consul agent; also consul-tls://HOST:PORT and consul-unix:///SOCKET
+  consul://HOST:PORT           services of a disco or Consul agent; also consul-tls://HOST:PORT
+                               and consul-unix:///SOCKET
   consulkv://HOST:PORT/PREFIX  keys in its KV store; also consulkv-unix:///SOCKET:/PREFIX
   etcd://HOST:PORT/PATH        keys in etcd; etcd2:// or etcd3:// selects the API version
   skydns2://HOST:PORT/DOMAIN   keys in etcd for SkyDNS or CoreDNS
   zookeeper://HOST:PORT/PATH   nodes in ZooKeeper
 
-DOCKER_HOST or DOCKER_CONTEXT selects the Docker engine (default: /var/run/docker.sock, or else the current Docker context).
-With DISCO_REGISTRATOR_WAIT_FOR_DOCKER=true, the registrator waits for an engine that is unavailable at startup instead of exiting.
+DOCKER_HOST or DOCKER_CONTEXT selects the Docker engine (default: /var/run/docker.sock, or else the
+current Docker context). With DISCO_REGISTRATOR_WAIT_FOR_DOCKER=true, the registrator waits for an
+engine that is unavailable at startup instead of exiting.
 
 ${groupedFlagsHelp(flagSpecs, helpGroups)}
 `;
@@ -222,7 +236,11 @@ export function parseCommandLine(
 	if (isVersionRequest(args)) return { kind: "version" };
 
 	const isDiff = args[0] === "diff";
-	const { values, rest: positionals, help } = parseFlags(isDiff ? args.slice(1) : args, flagSpecs);
+	const {
+		values,
+		rest: positionals,
+		help,
+	} = parseFlags(isDiff ? args.slice(1) : args, flagSpecs, { advice: flagAdvice });
 	if (help) return { kind: "help" };
 
 	const uri = requireRegistryUri(positionals);

@@ -13,7 +13,7 @@ import { runCommandLine } from "../cli/command-line.ts";
 import { routes } from "../cli/commands/routes.ts";
 import { clientFlags } from "../cli/input/connection-flags.ts";
 import { usage as envHelp } from "../envconsul/command-line.ts";
-import { flagsHelp } from "../lib/options/flags.ts";
+import { flagsHelp, helpWidthMax } from "../lib/options/flags.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";
 import { slugify } from "../site/markdown.ts";
 import { helpText as templateHelp } from "../template/config/flags.ts";
@@ -36,7 +36,7 @@ async function captureOutput(run: (print: Print) => Promise<number>): Promise<st
 
 const unexpected = () => Promise.reject(new Error("a help command must only print"));
 
-/** Returns the help of a command of `disco`, for a terminal so wide that no line is wrapped. */
+/** Returns the help of a command of `disco`, for a wide terminal. */
 const discoHelp = (args: readonly string[]) =>
 	captureOutput((print) =>
 		runCommandLine(args, {
@@ -44,7 +44,7 @@ const discoHelp = (args: readonly string[]) =>
 			stderr: print,
 			stdin: unexpected,
 			env: {},
-			columns: 100_000,
+			columns: helpWidthMax,
 		}),
 	);
 
@@ -66,7 +66,9 @@ interface Option {
 }
 
 function parseOptions(text: string): Option[] {
-	return [...text.matchAll(/^ {2}(-\S+(?: <.*?>)?)\s+(\S.*)$/gm)].map(([, name = "", usage = ""]) => ({ name, usage }));
+	// A description continues on the lines that are indented further.
+	const options = text.matchAll(/^ {2}(-\S+(?: <.*?>)?)\s+(\S.*(?:\n {4,}\S.*)*)$/gm);
+	return [...options].map(([, name = "", usage = ""]) => ({ name, usage: usage.replaceAll(/\n +/g, " ") }));
 }
 
 function optionList(options: readonly Option[]): string {
@@ -128,7 +130,7 @@ function readKeyLinks(page: string, parts: RegExp): Map<string, string> {
 	return links;
 }
 
-// The agent's help has no group of common options, but that of `cluster init` repeats them.
+// The section of `cluster init` refers to the agent's for these options, so they are described there.
 const agentLinks = readKeyLinks("agent-keys.md", /./);
 for (const option of parseOptions(await discoHelp(["cluster", "init", "-h"]))) agentLinks.delete(flagName(option));
 
@@ -182,7 +184,11 @@ function paragraph(command: string, text: string, omitted: readonly Option[]): s
 
 function section(heading: string, help: string): string {
 	const command = heading.replace(/^#+ /, "");
-	const paragraphs = help.trim().split(/\n\n+/);
+	// The options of a command of `disco` are few enough, or link to their keys, to stay in one list.
+	const merged = command.startsWith("disco ")
+		? help.replace("Common options:\n", "").replace("\nOther options:\n", "")
+		: help;
+	const paragraphs = merged.trim().split(/\n\n+/);
 	const own = paragraphs.filter((text) => !text.startsWith("Options for the connection"));
 
 	const options = parseOptions(own.join("\n"));

@@ -24,6 +24,19 @@ const examples = [
 	"disco agent -config-dir /etc/disco",
 ];
 
+const common: readonly (keyof typeof agentFlags)[] = [
+	"dev",
+	"server",
+	"bootstrap-expect",
+	"retry-join",
+	"data-dir",
+	"config-dir",
+	"node",
+	"bind",
+	"client",
+	"ui",
+];
+
 /** How long the process stays alive after a failed start, so that the error can be printed. */
 const exitDelayMs = 100;
 
@@ -45,7 +58,7 @@ export async function runAgent(
 	const config = loadAgentConfig(args, host);
 	// There is no configuration if the arguments ask for help.
 	if (config === undefined) {
-		io.stdout(helpText(`${path} [options]`, { about, examples, flags: agentFlags }, outputWidth(io)));
+		io.stdout(helpText(`${path} [options]`, { about, examples, flags: agentFlags, common }, outputWidth(io)));
 		return 0;
 	}
 

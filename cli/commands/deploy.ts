@@ -10,6 +10,7 @@ deployed and every route of the project works.
 
 The command needs only access to Docker, and uses the agent in the disco-edge or disco-all container. To use a separate agent, specify -http-addr.`,
 	examples: ["disco deploy", "disco deploy -dry-run", "disco deploy -f production.yaml -H ssh://m2 -H ssh://m3 web"],
+	common: ["f", "p", "build", "pull", "dry-run", "timeout"],
 	flags: {
 		...projectFlags,
 		build: { kind: "bool", usage: "Build images even if they exist" },

@@ -20,7 +20,7 @@ const awsFlags = {
 } as const satisfies FlagSpecs;
 
 export const login = simpleCommand({
-	usage: "-docker | -server | -method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
+	usage: "-docker | -server | -method NAME -bearer-token-file FILE -token-sink-file FILE",
 	about: `Get a token. -docker copies the token of the local disco-edge container into your profile, where all four programs find it. -server stores a management
 token in your profile; use -server on any server of a secure cluster, with access to the data directory.
 

@@ -9,7 +9,11 @@ export type FlagGroups<Specs extends FlagSpecs> = Readonly<
  * Formats the options for a help text, under the headings of `groups`. An option appears in the first group that
  * matches it. Those that match no group come last, under "Other options", so a new option cannot be left out.
  */
-export function groupedFlagsHelp<Specs extends FlagSpecs>(specs: Specs, groups: FlagGroups<NoInfer<Specs>>): string {
+export function groupedFlagsHelp<Specs extends FlagSpecs>(
+	specs: Specs,
+	groups: FlagGroups<NoInfer<Specs>>,
+	lineWidth?: number,
+): string {
 	const remaining = new Map(Object.entries(specs).filter(([, spec]) => spec.hidden !== true));
 	const sections: string[] = [];
 
@@ -17,7 +21,7 @@ export function groupedFlagsHelp<Specs extends FlagSpecs>(specs: Specs, groups: 
 		const members = patterns.flatMap((pattern) => [...remaining].filter(([name]) => matches(pattern, name)));
 		for (const [name] of members) remaining.delete(name);
 
-		if (members.length > 0) sections.push(`${heading}:\n${flagsHelp(Object.fromEntries(members))}`);
+		if (members.length > 0) sections.push(`${heading}:\n${flagsHelp(Object.fromEntries(members), lineWidth)}`);
 	}
 
 	return sections.join("\n\n");

@@ -1,6 +1,8 @@
 import { tryParseDurationMs } from "../duration.ts";
 import { DiscoError } from "../errors.ts";
 import { nearest } from "../text/nearest.ts";
+import { wrapWithLabel } from "../text/wrap.ts";
+import { findEquivalentFlag } from "./equivalent-flags.ts";
 
 /**
  * A command-line option in the syntax of Go's `flag` package, which Consul, consul-template, envconsul and registrator
@@ -57,7 +59,8 @@ const negativeNumberPattern = /^-\.?\d/;
 
 /**
  * Parses options up to the first positional argument, as Go's `flag.Parse` does. With `anywhere`, it also parses
- * options between and after the arguments, up to `--`. Negative numbers then count as arguments.
+ * options between and after the arguments, up to `--`. Negative numbers then count as arguments. `advice` says, for
+ * options that this program lacks, what to do instead.
  *
  * Errors: `FLAG_UNKNOWN`, `FLAG_VALUE_MISSING`, `FLAG_VALUE_INVALID`. Each message includes the option, the value and
  * what was expected.
@@ -65,7 +68,7 @@ const negativeNumberPattern = /^-\.?\d/;
 export function parseFlags<const Specs extends FlagSpecs>(
 	args: readonly string[],
 	specs: Specs,
-	{ anywhere = false }: { readonly anywhere?: boolean } = {},
+	{ anywhere = false, advice }: { readonly anywhere?: boolean; readonly advice?: ReadonlyMap<string, string> } = {},
 ): ParsedFlags<Specs> {
 	const namesBySpelling = indexSpellings(specs);
 	const values: Record<string, unknown> = {};
@@ -96,7 +99,8 @@ export function parseFlags<const Specs extends FlagSpecs>(
 				help = true;
 				continue;
 			}
-			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${formatSuggestion(spelling, namesBySpelling)}`);
+			const hint = advice?.has(spelling) ? `; ${advice.get(spelling)}` : formatSuggestion(spelling, namesBySpelling);
+			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${hint}`);
 		}
 
 		// The value comes after `=` or, if the option requires a value, from the next word.
@@ -170,15 +174,22 @@ function invalidValueError(name: string, text: string, expected: string): DiscoE
 }
 
 /**
- * Returns ` (did you mean -x?)` if a known name is within two edits of the unknown one, and otherwise an empty string.
+ * Returns ` (did you mean -x?)` if this program spells the option differently than another of ours, or if a known name
+ * is within two edits of the unknown one. Otherwise it returns an empty string.
  */
 function formatSuggestion(unknown: string, names: ReadonlyMap<string, string>): string {
-	const best = nearest(unknown, names.keys());
+	const best = findEquivalentFlag(unknown, names) ?? nearest(unknown, names.keys());
 	return best === undefined ? "" : ` (did you mean -${best}?)`;
 }
 
-/** Formats the options for a help text, in two columns and in the order of `specs`. */
-export function flagsHelp(specs: FlagSpecs): string {
+/** No line of a help text is wider than this. */
+export const helpWidthMax = 100;
+
+/**
+ * Formats the options for a help text, in two columns and in the order of `specs`. A long description wraps within its
+ * column.
+ */
+export function flagsHelp(specs: FlagSpecs, lineWidth = helpWidthMax): string {
 	const rows = Object.entries(specs)
 		.filter(([, spec]) => spec.hidden !== true)
 		.map(([name, spec]) => {
@@ -191,8 +202,9 @@ export function flagsHelp(specs: FlagSpecs): string {
 	// Limit the width of the left column. If an option does not fit, its description goes on the next line.
 	const width = Math.min(34, Math.max(...rows.map(([left]) => left.length)));
 	return rows
-		.map(([left, usage]) =>
-			left.length > width ? `${left}\n${" ".repeat(width + 2)}${usage}` : `${left.padEnd(width + 2)}${usage}`,
-		)
+		.map(([left, usage]) => {
+			const [ownLine, label] = left.length > width ? [`${left}\n`, ""] : ["", left];
+			return ownLine + wrapWithLabel(label.padEnd(width + 2), usage, lineWidth).trimEnd();
+		})
 		.join("\n");
 }

@@ -16,7 +16,8 @@ const flags = {
 
 const help = `Usage: disco-template status [options]
 
-  Show what a running disco-template has rendered and which data it is waiting for. Exit with status 1 if it is not ready.
+  Show what a running disco-template has rendered and which data it is waiting for. Exit with
+  status 1 if it is not ready.
 
 Options:
 ${flagsHelp(flags)}

@@ -32,9 +32,7 @@ const idFlag = {
 const create = simpleCommand({
 	usage: "-method NAME -bind-name NAME [options]",
 	about: "Create a binding rule, which grants permissions to programs that log in with an auth method.",
-	examples: [
-		"disco acl binding-rule create -method ci -bind-type role -bind-name deploy -selector 'value.project==web'",
-	],
+	examples: ["disco acl binding-rule create -method ci -bind-type role -bind-name web -selector value.app==web"],
 	flags: {
 		method: { kind: "string", usage: "Name of the auth method", placeholder: "name" },
 		...contentFlags,

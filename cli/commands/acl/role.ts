@@ -19,6 +19,7 @@ const create = simpleCommand({
 	usage: "-name NAME [options]",
 	about: "Create a role: a set of permissions that several tokens share.",
 	examples: ["disco acl role create -name web -policy-name web-read -service-identity web"],
+	common: ["name", "description", "policy-name", "service-identity"],
 	flags: {
 		name: { kind: "string", usage: "Name of the new role", placeholder: "name" },
 		description: descriptionFlag,
@@ -54,6 +55,7 @@ const update = simpleCommand({
 	about:
 		"Change a role. Policies and identities are added to the existing ones. To rename the role, select it with -id and give the new name with -name.",
 	examples: ["disco acl role update -name web -policy-name web-write"],
+	common: ["id", "name", "description", "policy-name", "service-identity"],
 	flags: {
 		...selectFlags,
 		description: descriptionFlag,

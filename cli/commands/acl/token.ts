@@ -30,6 +30,7 @@ const create = simpleCommand({
 		"disco acl token create -service-identity web -expires-ttl 24h",
 		"disco acl token create -templated-policy disco/registrator",
 	],
+	common: ["description", "policy-name", "role-name", "service-identity", "templated-policy", "expires-ttl"],
 	flags: {
 		description: descriptionFlag,
 		...tokenGrantsFlags,
@@ -117,6 +118,7 @@ them. Everything else stays as it is.`,
 		"disco acl token update -accessor-id 7090591a -append-policy-name web-write",
 		"disco acl token update -accessor-id anonymous -templated-policy builtin/dns",
 	],
+	common: ["accessor-id", "description", "policy-name", "append-policy-name", "role-name", "append-role-name"],
 	flags: {
 		...accessorFlag,
 		description: descriptionFlag,

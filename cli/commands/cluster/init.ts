@@ -35,7 +35,8 @@ export const init: Command = {
 		const { inOrder, rest, help, values } = parseFlags(commandArgs, flags);
 		if (help) {
 			const examples = ["disco cluster init", "disco cluster init -datacenter=home -data-dir=/srv/disco"];
-			io.stdout(helpText(`${path} [options]`, { about, examples, flags }, outputWidth(io)));
+			const common = ["data-dir", "datacenter", "node", "bind", "advertise", "balancers"];
+			io.stdout(helpText(`${path} [options]`, { about, examples, flags, common }, outputWidth(io)));
 			return 0;
 		}
 		requireArguments(rest, 0, 0, "options only");

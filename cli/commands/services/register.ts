@@ -20,6 +20,7 @@ export const servicesRegister = simpleCommand({
 		"disco services register -name db -port 5432 -check-tcp 5432",
 		"disco services register api.hcl",
 	],
+	common: ["name", "port", "address", "tag", "meta", "check-http", "check-tcp"],
 	flags: {
 		address: { kind: "string", usage: "Address of the service (default: the node's)", placeholder: "address" },
 		id: { kind: "string", usage: "ID of the service (default: its name)", placeholder: "id" },
