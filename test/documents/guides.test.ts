@@ -1,4 +1,5 @@
 import { it } from "vitest";
+import { quoteForShell } from "../../lib/text/shell.ts";
 import { expectScript, findPageCommand, readBlocks, withChecks } from "./pages.ts";
 
 // Follows the guides that need no Docker, each in a network with only loopback. test/docker/guides.test.ts follows the
@@ -53,6 +54,7 @@ it("three machines", options, () => {
 	const page = "docs/reference/installation.md";
 	const [start = "", joining = ""] = readBlocks(page, "bash", "With the programs alone");
 	const [init, createToken] = start.split("\n");
+	const check = readBlocks("docs/start/three-machines.md", "bash", "Check the cluster").join("");
 	const join = joining.replace(/disco-join-\S+/, "$TOKEN");
 
 	// Each machine is a process with its own network, host name, home directory and /var/lib.
@@ -70,7 +72,7 @@ it("three machines", options, () => {
 		export TOKEN=$(grep -o 'disco-join-[^ ]*' line)
 		for n in 2 3; do on $n '${join}' >m$n.log 2>&1; done
 		shows '^3$' on 1 'disco operator raft list-peers | grep -c " true "'
-		for n in 1 2 3; do soon on $n '${readBlocks("docs/start/three-machines.md", "bash", "Check the cluster").join("")}'; done
+		for n in 1 2 3; do soon on $n ${quoteForShell(check)}; done
 		ip link set m3 down
 		soon on 1 'disco kv put kept yes'
 	`;
