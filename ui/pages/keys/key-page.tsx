@@ -1,5 +1,4 @@
 import { useSignal } from "@preact/signals";
-import type { FunctionComponent } from "preact";
 import { useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readKey } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
@@ -16,7 +15,7 @@ import { UsedBy } from "../../components/used-by.tsx";
 import { linkTo } from "../../router.ts";
 import { pluralize } from "../../words.ts";
 import { withActions } from "./actions.ts";
-import type { EditKeyProps } from "./editor/editor.tsx";
+import { EditKey, type EditKeyProps } from "./editor/editor.tsx";
 import { Comparison, History, useHistory } from "./history.tsx";
 import { KeyTitle } from "./key-title.tsx";
 import { linkToKey } from "./link.ts";
@@ -24,8 +23,8 @@ import { MoveActions } from "./move-actions.tsx";
 import { decodeUtf8 } from "./text.ts";
 import { Value } from "./value.tsx";
 
-/** The editor, once it is loaded. */
-let Editor: FunctionComponent<EditKeyProps> | undefined;
+/** Set once CodeMirror is loaded, which is half of the UI. */
+let openEditor: EditKeyProps["openEditor"] | undefined;
 
 /** The URLs of the keys that are being edited. If the user leaves such a page and returns, the editor is still open. */
 const editedUrls = new Set<string>();
@@ -50,7 +49,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 
 	const edit = async () => {
 		try {
-			Editor ??= (await import("./editor/editor.tsx")).EditKey;
+			openEditor ??= (await import("./editor/text-editor.ts")).openTextEditor;
 			editedUrls.add(url);
 			isRevealed.value = true;
 			isEditing.value = true;
@@ -75,9 +74,9 @@ export function KeyPage({ name }: { readonly name: string }) {
 				{() => (
 					<>
 						{current !== null && <KeyFacts value={current} latest={revisions[0]} />}
-						{isEditing.value && Editor !== undefined ? (
+						{isEditing.value && openEditor !== undefined ? (
 							<Section title="Value">
-								<Editor name={name} current={current} close={close} />
+								<EditKey name={name} current={current} close={close} openEditor={openEditor} />
 							</Section>
 						) : selected.value !== undefined ? (
 							<Comparison revisions={revisions} selected={selected} current={current} />

@@ -10,7 +10,7 @@ import { decodeUtf8, displayText } from "../text.ts";
 import { Author, reportWrite } from "./editor-actions.tsx";
 import { formatJson } from "./format-json.ts";
 import { merge } from "./merge.ts";
-import { openTextEditor, type TextEditor } from "./text-editor.ts";
+import type { openTextEditor, TextEditor } from "./text-editor.ts";
 import { detectLanguage, type Language, languages } from "./tokens.ts";
 
 export interface EditKeyProps {
@@ -19,6 +19,7 @@ export interface EditKeyProps {
 	readonly current: KeyValue | null;
 	/** Closes the editor and shows the value again. */
 	readonly close: () => void;
+	readonly openEditor: typeof openTextEditor;
 }
 
 /** An unsaved text, and the value that it is based on. */
@@ -41,7 +42,7 @@ addEventListener("beforeunload", (event) => {
 });
 
 /** Edits a value. If someone else saves in the meantime, shows their change and offers to merge it. */
-export function EditKey({ name, current, close }: EditKeyProps) {
+export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 	const url = linkToKey(name);
 	const draft = useSignal<Draft>(
 		drafts.get(url) ?? { base: current, text: decodeValue(current), flags: current?.flags ?? "0" },
@@ -83,7 +84,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 	useEffect(() => {
 		if (container.current === null) return;
 
-		const opened = openTextEditor(container.current, {
+		const opened = openEditor(container.current, {
 			text,
 			label: `Value of ${name}`,
 			language: language.peek(),
