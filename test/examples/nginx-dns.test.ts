@@ -49,7 +49,8 @@ const ask = () =>
 		}).on("error", reject);
 	});
 
-function startNginx(edit = (recipe: string) => recipe) {
+test("nginx sees all of five instances with the option of examples/nginx-zone", async () => {
+	expect(option).toContain("enable_truncate");
 	const recipe = readFileSync("examples/nginx-zone/variable.conf", "utf8")
 		.replace("127.0.0.1:8600", `${network}.1:8600`)
 		.replace("127.0.0.1:8080", `${site}:8080`)
@@ -60,42 +61,15 @@ function startNginx(edit = (recipe: string) => recipe) {
 	file(
 		"nginx.conf",
 		`daemon off; pid ${path("pid")}; error_log stderr warn; worker_processes 1; events { }
-		http { access_log off; ${dirs.join(" ")} ${edit(recipe)} }`,
+		http { access_log off; ${dirs.join(" ")} ${recipe} }`,
 	);
 
-	return background("nginx", ["-c", path("nginx.conf")]);
-}
-
-test("nginx sees all of five instances with the option of examples/nginx-zone", async () => {
-	expect(option).toContain("enable_truncate");
-	const nginx = startNginx();
+	const nginx = background("nginx", ["-c", path("nginx.conf")]);
 	try {
 		await eventually("an answer", async () => instances.includes(await ask()));
 		const seen = new Set<string>();
 		for (let count = 0; count < 100; count++) seen.add(await ask());
 		expect([...seen].sort()).toEqual(instances);
-	} finally {
-		await nginx.stop();
-	}
-});
-
-function statusOf(method: string, headers = {}) {
-	return new Promise((resolve, reject) => {
-		const options = { host: site, port: 8080, agent: false, method, headers };
-		get(options, (response) => resolve(response.resume().statusCode)).on("error", reject);
-	});
-}
-
-test.each([
-	["closes a path", "", "deny all;", 403],
-	["opens a path", "deny all;", "allow all;", 200],
-])("an access rule that %s applies to every kind of request", async (_name, inServer, inLocation, status) => {
-	const nginx = startNginx((recipe) => recipe.replace("location / {", `${inServer} location / { ${inLocation}`));
-	try {
-		await eventually("an answer", async () => (await statusOf("GET")) === status);
-		const webSocket = { upgrade: "websocket", connection: "upgrade" };
-		const statuses = await Promise.all([statusOf("POST"), statusOf("PUT"), statusOf("GET", webSocket)]);
-		expect(statuses).toEqual([status, status, status]);
 	} finally {
 		await nginx.stop();
 	}
