@@ -138,5 +138,5 @@ function selectNamedBackends(text: string): string {
 function summarizeConfig(text: string): string {
 	const serverCount = text.match(/^\s+server /gm)?.length ?? 0;
 	const services = text.match(/(?<=^backend )\S+(?=_backend\s*$)/gm)?.join(", ") ?? "no service";
-	return `${serverCount} servers for ${services}`;
+	return `${serverCount} ${serverCount === 1 ? "server" : "servers"} for ${services}`;
 }

@@ -194,6 +194,7 @@ function formatWelcome(
 			? [
 					`${envPrefix}${program} routes`,
 					`${envPrefix}${program} services register -name=shop -port=${secondInstance?.Port} -meta=route=http://shop.localhost`,
+					`curl http://shop.localhost:${options.proxyPort}/`,
 				]
 			: []),
 		`${envPrefix}${program} kv put greeting hello`,
