@@ -10,8 +10,8 @@ export interface CheckFacts {
 	readonly ModifyIndex?: number;
 }
 
-/** The checks that give a reason when they fail. A script can fail silently, so its empty output proves nothing. */
-const explainingTypes = new Set(["http", "tcp", "udp", "grpc", "h2ping", "ttl"]);
+/** The checks that give a reason when they fail. A script or a TTL check can fail without any output. */
+const explainingTypes = new Set(["http", "tcp", "udp", "grpc", "h2ping"]);
 
 /**
  * Returns whether a check is critical only because it has no result yet. That is the case if it has no output and has
@@ -20,6 +20,8 @@ const explainingTypes = new Set(["http", "tcp", "udp", "grpc", "h2ping", "ttl"])
 export function awaitsFirstResult(check: CheckFacts): boolean {
 	const { CheckID, Status, Output = "", Type = "", CreateIndex, ModifyIndex } = check;
 	if (Status !== "critical") return false;
-	if (isStartingCheck({ CheckID, Status, Output })) return true;
-	return Output === "" && explainingTypes.has(Type) && CreateIndex === ModifyIndex;
+
+	const isStartingContainer = isStartingCheck({ CheckID, Status, Output });
+	if (Output !== "") return isStartingContainer;
+	return (isStartingContainer || explainingTypes.has(Type)) && CreateIndex === ModifyIndex;
 }

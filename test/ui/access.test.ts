@@ -166,7 +166,7 @@ describe("events, queries and access in Chromium", () => {
 
 	it("says what one server means, and what does not exist", async () => {
 		const page = await ui.open("dc1/cluster#token=root");
-		await page.getByText("If this server fails, the cluster goes down.").waitFor();
+		await page.getByText("This development agent is the only server.").waitFor();
 		await page.getByRole("button", { name: "Show the keys in use" }).click();
 		await page.getByText("Gossip is not encrypted.").waitFor();
 		await expectAccessibleIfLong(page);

@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { createClient } from "../../client/index.ts";
@@ -24,8 +27,32 @@ async function stop({ child, ended }: TestProgram): Promise<void> {
 
 const row = (page: Page, name: RegExp) => page.getByRole("row", { name });
 
-const report = (check: string, result: "pass" | "fail", note: string) =>
-	client.call({ method: "PUT", path: `/v1/agent/check/${result}/service:${check}`, query: { note } });
+/** Starts a server that leaves health checks waiting until the test gives their path a status. */
+async function startSlowApplication() {
+	const statuses = new Map<string, number>();
+	const waiting = new Set<ServerResponse>();
+	function respond(): void {
+		for (const response of waiting) {
+			const status = statuses.get(response.req.url ?? "");
+			if (status !== undefined && waiting.delete(response)) response.writeHead(status).end();
+		}
+	}
+
+	const server = createServer((_request, response) => {
+		waiting.add(response);
+		respond();
+	});
+	await once(server.listen(0, host), "listening");
+	onTestFinished(() => server.close().closeAllConnections());
+
+	return {
+		url: `http://${host}:${(server.address() as AddressInfo).port}`,
+		setStatus(id: string, status: number) {
+			statuses.set(`/${id}`, status);
+			respond();
+		},
+	};
+}
 
 beforeAll(async () => {
 	ui = await openBrowser(host);
@@ -63,8 +90,11 @@ describe("the UI of disco dev in Chromium", () => {
 	});
 
 	it("shows an instance as starting until its first result, and a failure only after a real one", async () => {
-		for (const ID of ["good", "bad"])
-			await client.agent.registerService({ ID, Name: "fresh", Check: { TTL: "10m", Notes: "a note" } });
+		const { url, setStatus } = await startSlowApplication();
+		for (const ID of ["good", "bad"]) {
+			const Check = { HTTP: `${url}/${ID}`, Interval: "1s", Timeout: "5m", Notes: "a note" };
+			await client.agent.registerService({ ID, Name: "fresh", Check });
+		}
 
 		const page = await ui.open("dc1/services");
 		await row(page, /fresh.*2 starting/)
@@ -75,9 +105,9 @@ describe("the UI of disco dev in Chromium", () => {
 		await expectAccessible(page);
 		await savePicture(page, "first starting");
 
-		await report("bad", "fail", "no database");
-		await row(page, /bad.*Down from.*no database/).waitFor();
-		for (const id of ["good", "bad"]) await report(id, "pass", "ok");
+		setStatus("bad", 500);
+		await row(page, /bad.*Down from.*500/).waitFor();
+		for (const id of ["good", "bad"]) setStatus(id, 200);
 		await row(page, /bad.*Down from.*Healthy for.*after a failure/).waitFor();
 		await row(page, /good.*Healthy for/).waitFor();
 		expect(await row(page, /good/).innerText()).not.toMatch(/Down|failure/);
