@@ -7,6 +7,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { routeHaproxies } from "../support/balancer.ts";
+import { eventually } from "../support/programs.ts";
 import { call, createCallServer, protocols } from "./calls.ts";
 import { useSite } from "./site.ts";
 import { type Question, register, startApplication } from "./support.ts";
@@ -49,8 +50,13 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		);
 
 	beforeAll(async () => {
+		const reloads = await site.balancer.reloads();
 		await site.agent.client.kv.put("disco/routes/users/staff", `ada:{SHA}${hash("sha1", "secret", "base64")}`);
 		await register(site.agent.client, "gate", site.shop, {});
+
+		// The first list of users causes a reload, which would send the first test's held requests back.
+		await eventually("the reload", async () => (await site.balancer.reloads()) > reloads);
+		await site.balancer.oldWorkersEnded();
 	});
 
 	const allow = { route_2_allow: "192.0.2.0/24" };
