@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../agent/support.ts";
@@ -20,11 +21,17 @@ export async function startGitea(host: string, dir: string): Promise<Gitea> {
 	const url = `http://${host}:${port}`;
 	mkdirSync(dir, { recursive: true });
 
+	// Gitea is slow to create its own RSA key. It drops leading zeros when it publishes an EC key, so that clients reject
+	// one such key in 128.
+	const keyFile = join(dir, "jwt.pem");
+	const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+	writeFileSync(keyFile, privateKey.export({ type: "pkcs8", format: "pem" }), { mode: 0o600 });
+
 	const settings = {
 		server: { HTTP_ADDR: host, HTTP_PORT: port, ROOT_URL: url, DISABLE_SSH: true, OFFLINE_MODE: true },
 		database: { DB_TYPE: "sqlite3", PATH: join(dir, "gitea.db") },
 		security: { INSTALL_LOCK: true },
-		oauth2: { JWT_SIGNING_ALGORITHM: "ES256" },
+		oauth2: { JWT_SIGNING_ALGORITHM: "RS256", JWT_SIGNING_PRIVATE_KEY_FILE: keyFile },
 		"cron.update_checker": { ENABLED: false },
 		actions: { ENABLED: false },
 		log: { LEVEL: "warn" },
