@@ -33,7 +33,7 @@ export function selectProxy(
 
 	const host = target.host.toLowerCase();
 	if (text === "") return undefined;
-	// As in Go, every spelling of a loopback address counts, such as `::ffff:7f00:1`.
+	// Go's HTTP client bypasses the proxy for any spelling of a loopback address, such as `::ffff:7f00:1`. So do we.
 	const isExempt = host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host);
 	if (isExempt) return undefined;
 

@@ -1,4 +1,4 @@
-/** What disco-template knows of the balancer. `balancer/` implements it, and only `template/main.ts` connects both. */
+/** The balancer's interface for disco-template. `balancer/` implements it, and `template/main.ts` passes it in. */
 
 import type { Client } from "../../client/index.ts";
 import type { Activity, Clock, Random } from "../../lib/env/index.ts";

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 export interface Guard {
-	/** What goes wrong for a user if the file's rules break. */
+	/** One sentence that says what the file protects for a user. */
 	readonly protects: string;
 	/** The test files that must notice it. The default is the test next to the file. */
 	readonly tests?: readonly string[];
