@@ -81,6 +81,6 @@ it.each([
 	["service:web", 0, undefined],
 	["service:api", 1, undefined],
 ])("a sidecar in the network %s with %i replicas", (network_mode, replicas, expected) => {
-	const all = [{ name: "sidecar", definition: { network_mode }, replicas }];
-	expect(sharedNetworkObstacle({ name: "web" } as Service, { all } as unknown as Project)).toEqual(expected);
+	const services = [{ name: "sidecar", definition: { network_mode }, replicas }];
+	expect(sharedNetworkObstacle({ name: "web" } as Service, { services } as unknown as Project)).toEqual(expected);
 });

@@ -29,11 +29,13 @@ export function overlapObstacle(
 }
 
 /**
- * Returns an obstacle if another service uses this one's network. While both versions run, Compose would attach that
- * service to the old container, and it would lose its network when that one is removed.
+ * Returns an obstacle if another selected service uses this one's network. While both versions run, Compose would
+ * attach that service to the old container, and it would lose its network when that one is removed. A service that is
+ * not selected is never attached again, so stopping first would only cut it off after a failure too.
  */
-export function sharedNetworkObstacle({ name }: Service, { all }: Project): string | undefined {
-	const sidecar = all.find(({ definition, replicas }) => definition.network_mode === `service:${name}` && replicas > 0);
+export function sharedNetworkObstacle({ name }: Service, { services }: Project): string | undefined {
+	const mode = `service:${name}`;
+	const sidecar = services.find(({ definition, replicas }) => definition.network_mode === mode && replicas > 0);
 	return sidecar && `${sidecar.name} uses its network`;
 }
 
