@@ -115,26 +115,18 @@ describe.each(["haproxy", "nginx", "nginx-newest"])("%s", (program) => {
 
 		const url = "//a%2Fb/./c?d=%20e&";
 		const forged = { "x-forwarded-for": "203.0.113.9", "x-forwarded-proto": "https" };
-		const response = await send(site, url, { headers: { ...forged, cookie, api_key: "k" } });
+		const response = await send(site, url, { headers: { ...forged, cookie } });
 		const forwarded = { "x-forwarded-for": expect.stringMatching(/^127\.[\d.]+$/), "x-forwarded-proto": "http" };
 		expect(JSON.parse(response.text)).toMatchObject({
 			url,
-			headers: { ...forwarded, host: "api.localhost:8080", cookie, api_key: "k" },
+			headers: { ...forwarded, host: "api.localhost:8080", cookie },
 		});
 		expect(response.headers).toMatchObject({ "set-cookie": [cookie], location: "http://api/next" });
 
-		// Only the template for nginx removes the spellings that frameworks read as a forwarding header.
-		if (program !== "haproxy") {
-			const names = ["for", "proto"].flatMap((last) => [
-				`x_forwarded_${last}`,
-				`x_forwarded-${last}`,
-				`x-forwarded_${last}`,
-			]);
-			const { status, text } = await send(site, "/", {
-				headers: Object.fromEntries(names.map((name) => [name, "forged"])),
-			});
-			expect(status).toBe(200);
-			expect(text).not.toContain("forged");
+		// Only nginx drops names with underscores, which some frameworks read as headers that the proxy has set.
+		for (const name of ["x_forwarded_for", "x-forwarded_proto", "x_real_ip", "remote_user"]) {
+			const { status, text } = await send(site, "/", { headers: { [name]: "forged" } });
+			expect([status, text.includes("forged")], name).toEqual([200, program === "haproxy"]);
 		}
 
 		const statusFor = async (host: string) => (await send(site, "/", { headers: { host } })).status;
