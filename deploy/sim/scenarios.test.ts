@@ -264,9 +264,9 @@ for (const behaviour of ["500", "crashes", "never-listens"] as const)
 		async (world) => {
 			await world.deploy({ number: 2, behaviour }, { services: ["web"] });
 
-			const [docker] = world.dockers;
-			const networks = docker.running("sidecar").map(({ description }) => description.HostConfig.NetworkMode);
-			expect(networks).toEqual(docker.running("web").map(({ id }) => `container:${id}`));
+			const running = (service: string) => world.dockers.flatMap((docker) => docker.running(service));
+			const networks = running("sidecar").map(({ description }) => description.HostConfig.NetworkMode);
+			expect(networks).toEqual([`container:${running("web")[0]?.id}`]);
 		},
 	);
 
