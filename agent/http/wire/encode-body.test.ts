@@ -17,14 +17,19 @@ it.each([false, true])(
 			if (open) setImmediate(count);
 		};
 
+		// Each item takes half a millisecond on this clock, so that the speed of the machine does not matter.
+		let nowMs = 0;
+		const clock = { ...nodeClock, monotonicMs: () => nowMs };
+
 		setImmediate(count);
 		const encode = (item: unknown, isPretty: boolean) => {
+			nowMs += 0.5;
 			const text = isPretty ? JSON.stringify(item, null, "    ").replaceAll("\n", "\n    ") : JSON.stringify(item);
 			charactersOfTurn[turn] = (charactersOfTurn[turn] ?? 0) + text.length;
 			return text;
 		};
 
-		const response = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new Map(), nodeClock);
+		const response = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new Map(), clock);
 		open = false;
 		const text = contentPieces(response.content)
 			.map((piece) => Buffer.from(piece).toString())

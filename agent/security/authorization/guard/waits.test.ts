@@ -1,5 +1,6 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { errorCode } from "../../../../lib/errors.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
 import {
 	bytes,
 	read,
@@ -182,11 +183,25 @@ describe("lists", () => {
 
 	it("of a million keys leave time for other work", async () => {
 		const names = Array.from({ length: 1_000_000 }, (_, at) => `k${at}`);
-		let turns = 0;
-		const timer = setInterval(() => turns++, 0);
-		const { value, isPartial } = await listView(names, allowAll, (name) => name.startsWith("k1"));
-		clearInterval(timer);
+		// The clock advances by a millisecond for each 1,000 keys, so that the speed of the machine does not matter.
+		let visited = 0;
+		const clock = vi.spyOn(nodeClock, "monotonicMs").mockImplementation(() => visited / 1_000);
+		onTestFinished(() => clock.mockRestore());
+
+		let [withoutPause, mostWithoutPause] = [0, 0];
+		const otherWork = () => {
+			withoutPause = 0;
+			next = setImmediate(otherWork);
+		};
+		let next = setImmediate(otherWork);
+		onTestFinished(() => clearImmediate(next));
+
+		const { value, isPartial } = await listView(names, allowAll, (name) => {
+			visited++;
+			mostWithoutPause = Math.max(mostWithoutPause, ++withoutPause);
+			return name.startsWith("k1");
+		});
 		expect([value.length, isPartial]).toEqual([111_111, true]);
-		expect(turns).toBeGreaterThan(10);
+		expect(mostWithoutPause).toBeLessThan(10_000);
 	});
 });
