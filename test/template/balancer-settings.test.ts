@@ -163,6 +163,9 @@ test.each([
 		"x-forwarded-proto": "http",
 	});
 
+	for (const name of ["X_Forwarded_For", "X-Forwarded_Proto", "x.forwarded-for", "x_forwarded_host", "X-Real_IP"])
+		expect((await ask(host, "GET", "/", { [name]: "forged" })).text, name).not.toContain("forged");
+
 	for (const name of names ?? []) expect((await ask(host, "GET", "/", { host: name })).status, name).toBe(200);
 	for (const name of names === undefined ? [] : ["web.example.com", "web.localhost.example.com", "consul.localhost"]) {
 		expect((await ask(host, "GET", "/", { host: name })).status, name).toBe(404);
@@ -187,4 +190,32 @@ test.each([
 	socket.write("still here");
 	const [echo] = await Promise.race([once(socket, "data"), once(socket, "end")]);
 	expect(String(echo)).toBe("still here");
+});
+
+test.each([
+	{ rule: "deny all;", status: 403 },
+	{ rule: 'auth_basic "Login"; auth_basic_user_file /dev/null;', status: 401 },
+])("in nginx-zone, $rule covers every method and WebSockets", async ({ rule, status }) => {
+	const host = newHost();
+	const example = "nginx-zone/variable.conf";
+	const text = (await renderExample(example, host)).replace(
+		"\tlocation / {",
+		`\tlocation = / { return 200; }\n\tlocation / { ${rule}`,
+	);
+	await startBalancer(example, text, host);
+
+	received.length = 0;
+	for (const method of ["GET", "POST", "PUT", "DELETE", "PROPFIND"])
+		expect((await ask(host, method, "/private")).status, method).toBe(status);
+	expect((await ask(host, "GET", "/private", { connection: "Upgrade", upgrade: "websocket" })).status).toBe(status);
+	expect(received).toEqual([]);
+});
+
+test("both files of nginx-zone have the same locations", () => {
+	const locations = (name: string) =>
+		readFileSync(`examples/nginx-zone/${name}`, "utf8")
+			.replace(/^.*?(?=\tlocation \/ )/s, "")
+			.replaceAll("$shop:9001", "shop");
+
+	expect(locations("zone.conf")).toBe(locations("variable.conf"));
 });

@@ -123,10 +123,10 @@ describe.each(["haproxy", "nginx", "nginx-newest"])("%s", (program) => {
 		});
 		expect(response.headers).toMatchObject({ "set-cookie": [cookie], location: "http://api/next" });
 
-		// Only nginx drops names with underscores, which some frameworks read as headers that the proxy has set.
-		for (const name of ["x_forwarded_for", "x-forwarded_proto", "x_real_ip", "remote_user"]) {
+		// Some frameworks read these names as the headers that the proxy has set. nginx drops all names with underscores.
+		for (const name of ["x_forwarded_for", "x-forwarded_proto", "x_real_ip", "api_key"]) {
 			const { status, text } = await send(site, "/", { headers: { [name]: "forged" } });
-			expect([status, text.includes("forged")], name).toEqual([200, program === "haproxy"]);
+			expect([status, text.includes("forged")], name).toEqual([200, program === "haproxy" && name === "api_key"]);
 		}
 
 		const statusFor = async (host: string) => (await send(site, "/", { headers: { host } })).status;
