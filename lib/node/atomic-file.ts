@@ -29,14 +29,15 @@ export interface AtomicWriteOptions {
 }
 
 /**
- * Returns a name of the form `.NAME.HEX.tmp`. The first eight hex digits are the writer's process ID, so that files
- * left by a killed process can be recognized. The rest come from `Math.random`, because loading `node:crypto` would add
- * 15 ms to a short run. A predictable name is harmless, because the file is created exclusively and an existing one is
- * never opened.
+ * Returns a path next to `path`, of the form `.NAME.HEX.tmp`. The first eight hex digits are the writer's process ID,
+ * so that files left by a killed process can be recognized. The rest come from `Math.random`, because loading
+ * `node:crypto` would add 15 ms to a short run. A predictable name is harmless, because the file is created exclusively
+ * and an existing one is never opened.
  */
-function temporaryName(name: string): string {
+export function temporaryPath(path: string): string {
 	const hex = (number: number, digits: number) => number.toString(16).padStart(digits, "0");
-	return `.${name}.${hex(process.pid, 8)}${hex(Math.floor(Math.random() * 2 ** 48), 12)}.tmp`;
+	const unique = `${hex(process.pid, 8)}${hex(Math.floor(Math.random() * 2 ** 48), 12)}`;
+	return join(dirname(path), `.${basename(path)}.${unique}.tmp`);
 }
 
 /**
@@ -70,7 +71,7 @@ export async function stageFile(
 	options: AtomicWriteOptions,
 ): Promise<StagedFile> {
 	const dir = dirname(path);
-	const temporary = join(dir, temporaryName(basename(path)));
+	const temporary = temporaryPath(path);
 	const discard = () => unlink(temporary).catch(() => undefined);
 
 	try {

@@ -1,5 +1,5 @@
-import { statSync, symlinkSync } from "node:fs";
-import { expect, it, vi } from "vitest";
+import { chmodSync, chownSync, closeSync, openSync, readFileSync, statSync, symlinkSync } from "node:fs";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { scratchDir } from "../../test/support/scratch.ts";
 import { parse } from "../gotmpl/index.ts";
 import type { FunctionContext } from "./context.ts";
@@ -60,6 +60,32 @@ it.each([
 	if (uid !== 0) return expect(write).toThrow("EPERM");
 	write();
 	expect(statSync(path)).toMatchObject({ uid: Number(user || uid), gid: Number(group || gid) });
+});
+
+it.each([
+	{ before: 0o644, flags: "", visible: "old", after: "secret" },
+	{ before: 0o640, flags: "append", visible: "old", after: "oldsecret" },
+	// A container that has mounted the file follows it in the same way as this reader.
+	{ before: 0o600, flags: "", visible: "secret", after: "secret" },
+	{ before: 0o600, flags: "append", visible: "oldsecret", after: "oldsecret" },
+])("a reader who has opened the file earlier sees $visible, with %j", ({ before, flags, visible, after }) => {
+	const dir = scratchDir({ file: "old" });
+	chmodSync(dir.path("file"), before);
+	const reader = openSync(dir.path("file"), "r");
+	onTestFinished(() => closeSync(reader));
+
+	writeToFile([dir.path("file"), "", "", "0600", flags, "secret"]);
+	expect([readFileSync(reader, "utf8"), dir.read("file"), dir.list()]).toEqual([visible, after, ["file"]]);
+});
+
+it("a file that is replaced keeps its owner", () => {
+	const path = scratchDir({ file: "old" }).path("file");
+	chmodSync(path, 0o644);
+	if (process.getuid?.() === 0) chownSync(path, 4321, 8765);
+	const { uid, gid } = statSync(path);
+
+	writeNew(path);
+	expect(statSync(path)).toMatchObject({ uid, gid });
 });
 
 it.each(["file-link", "dir-link/file", "broken-link"])("does not write through %s", (name) => {

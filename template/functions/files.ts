@@ -1,9 +1,10 @@
-import { appendFileSync, chmodSync, chownSync, existsSync, lstatSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { dirname, normalize } from "node:path";
 import { makeDirs } from "../../lib/node/index.ts";
 import { resolveInsideSandbox } from "../dependencies/sandbox.ts";
 import { bytesOfText, goFunc } from "../gotmpl/index.ts";
 import { groupId, userId } from "../publish/owner.ts";
+import { writeAfterRestricting } from "../publish/restricted-write.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
 /** Returns the functions that write files. */
@@ -64,11 +65,5 @@ function writeToFile(file: {
 	}
 
 	makeDirs(dirname(path), 0o755);
-	const write = file.append ? appendFileSync : writeFileSync;
-	write(path, bytesOfText(file.content), { mode });
-	chmodSync(path, mode);
-
-	if (uid === undefined && gid === undefined) return;
-	const info = statSync(path);
-	chownSync(path, uid ?? info.uid, gid ?? info.gid);
+	writeAfterRestricting(path, { content: bytesOfText(file.content), append: file.append, mode, uid, gid });
 }
