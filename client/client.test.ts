@@ -191,6 +191,12 @@ test("returns undefined with an index for a missing key", async () => {
 	expect(await client.agent.service("a")).toBeUndefined();
 });
 
+test("does not take a proxy's 404 for a missing key", async () => {
+	const { client } = await serve((_, response) => void response.writeHead(404).end("404 page not found\n"));
+	for (const read of [client.kv.get, client.kv.list, client.kv.keys, client.kv.raw])
+		await expect(read("a")).rejects.toMatchObject({ code: "AGENT_UNREACHABLE", retryable: true });
+});
+
 test("keeps all 64 bits of flags, and does not change texts that look like flags", async () => {
 	const tricky = '"Flags":1234567890123456789';
 	const { client } = await serve((_, response) =>

@@ -261,7 +261,7 @@ const server = createServer((request, response) => {
 	});
 	request.on("end", () => {
 		seen = `${request.method} ${request.url}${body === "" ? "" : ` ${body}`}`;
-		response.writeHead(status).end(JSON.stringify(reply));
+		response.writeHead(status, { "X-Consul-Default-Acl-Policy": "allow" }).end(JSON.stringify(reply));
 	});
 });
 let client: Client;

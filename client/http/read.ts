@@ -87,8 +87,19 @@ export async function readResponse(
 	if (allowedStatus === undefined) return requester.call(request);
 
 	const response = await requester.request(request);
+	if (response.status === 404 && !isFromAgent(response))
+		throw new DiscoError(
+			"AGENT_UNREACHABLE",
+			`the 404 for GET ${path} at ${requester.address} does not come from an agent; check the address, and that a proxy there reaches the agent`,
+			{ retryable: true },
+		);
 	if (response.status === allowedStatus || (response.status >= 200 && response.status < 300)) return response;
 	throw statusError(requester.address, "GET", path, response);
+}
+
+/** Recognizes the agent's own responses. A proxy in front of it can return a 404 of its own while the agent is down. */
+function isFromAgent({ headers }: Answer): boolean {
+	return "x-consul-index" in headers || "x-consul-default-acl-policy" in headers;
 }
 
 /** Parses a JSON response body. Error: `ANSWER_INVALID`. */

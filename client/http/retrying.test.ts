@@ -16,7 +16,7 @@ async function serve(statuses: readonly number[], retry?: ClientOptions["retry"]
 		asked.push(request.method ?? "");
 		// Status 0 means that the connection is dropped.
 		if (status === 0) request.socket.destroy();
-		else response.writeHead(status).end(status === 200 ? "[]" : "no leader");
+		else response.writeHead(status, { "X-Consul-Index": "1" }).end(status === 200 ? "[]" : "no leader");
 	});
 	await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
 	const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -88,12 +88,25 @@ export function createVaultApi(
 		});
 
 		const response = parseResponse(text);
-		if (status >= 200 && status < 300 && (response !== undefined || text === "")) return response;
+		if (status === 204 || (status >= 200 && status < 300 && response !== undefined)) return response;
+
+		if (status === 404 && !isFromVault(response))
+			throw new DiscoError(
+				"VAULT_ANSWER_INVALID",
+				`the 404 for ${method} ${path} does not come from Vault; check the address, and that a proxy there reaches Vault`,
+				{ retryable: true },
+			);
 
 		const reason = extractReason(response, status, text);
 		const advice = status === 403 && token === "" ? "; no token is set: set VAULT_TOKEN or configure a login" : "";
 		throw new VaultError(status, reason + advice, `${method} ${path}`);
 	};
+}
+
+/** Recognizes Vault's own error responses. A proxy in front of it can return a 404 of its own while Vault is down. */
+function isFromVault(response: VaultResponse | undefined): boolean {
+	if (typeof response?.request_id === "string") return true;
+	return Array.isArray(response?.errors) && response.errors.every((each) => typeof each === "string");
 }
 
 function parseResponse(text: string): VaultResponse | undefined {

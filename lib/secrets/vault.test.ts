@@ -125,6 +125,16 @@ describe("a Vault that fails", () => {
 		const closed = await server.follow(vault, parseReadRequest("old/closed", true));
 		expect(closed).toMatchObject({ values: [], failures: [expect.stringContaining("403 for GET old/closed")] });
 	});
+
+	it.each([["404 page not found"], [{ message: "no route matched" }], [{ errors: [{ code: 404 }] }]])(
+		"does not take a proxy's 404 with the body %j for an absent secret",
+		async (body) => {
+			const vault = server.open({ vault: { token: "root", retry: { enabled: false } } });
+			server.override = (path) => (path.includes("old/none") ? [404, body as object] : undefined);
+			const { values, failures } = await server.follow(vault, parseReadRequest("old/none", true));
+			expect([values, failures.length]).toEqual([[], 1]);
+		},
+	);
 });
 
 describe("the token", () => {

@@ -42,7 +42,8 @@ export function nomadReader(config: NomadLayer, variables: Variables, compat: bo
 			lastContactMs: Number(response.headers["x-nomad-lastcontact"] ?? 0),
 		};
 
-		const isMissingVariable = status === 404 && path.startsWith("/v1/var/");
+		// A proxy in front of Nomad can return a 404 of its own while Nomad is down. That one has no index.
+		const isMissingVariable = status === 404 && path.startsWith("/v1/var/") && "x-nomad-index" in response.headers;
 		const isHiddenList = status === 403 && compat && path === "/v1/vars";
 		if (isMissingVariable || isHiddenList) return { ...meta, value: undefined };
 
