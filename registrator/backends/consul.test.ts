@@ -27,7 +27,6 @@ const changes = {
 	meta: { a: "b" },
 	address: "10.0.0.1",
 	port: 81,
-	ipv6: { address: "fd00::1", port: 80 },
 	tagOverride: true,
 } as const;
 
@@ -45,4 +44,27 @@ test.each(Object.entries(changes))("a service differs from its registration if i
 	await backend.register(changed);
 	expect(await backend.list()).toEqual([backend.toRegistryEntry(changed)]);
 	expect(await backend.list()).not.toEqual([backend.toRegistryEntry(registration("web", 80))]);
+});
+
+test.each([
+	["10.0.0.1", false],
+	// The agent itself copies an IPv6 address into the tagged addresses.
+	["fd00::1", true],
+])("is a service at %s up to date with the tagged address fd00::1? %s", async (address, isCurrent) => {
+	const wanted = { ...registration("web", 80), address };
+	const stored = {
+		...{
+			ID: wanted.id,
+			Service: wanted.name,
+			Tags: wanted.tags,
+			Meta: wanted.meta,
+			Address: address,
+			Port: wanted.port,
+		},
+		TaggedAddresses: { lan_ipv6: { Address: "fd00::1", Port: 80 } },
+	};
+	const backend = createConsulBackend({ agent: { services: async () => ({ stored }) } } as unknown as Client);
+
+	const [listed] = await backend.list();
+	expect(listed?.fingerprint === backend.toRegistryEntry(wanted).fingerprint).toBe(isCurrent);
 });

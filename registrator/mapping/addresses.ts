@@ -31,8 +31,6 @@ export interface AddressOptions {
 export interface Endpoint {
 	readonly address: string;
 	readonly port: number;
-	/** The IPv6 address and port, if `address` is an IPv4 address. */
-	readonly ipv6?: { readonly address: string; readonly port: number };
 }
 
 /**
@@ -64,31 +62,7 @@ export function resolveEndpoint(
 	}
 
 	const address = labelAddress ?? networkAddress ?? resolvePortAddress(container, port, peer, options);
-	if (address === undefined) return undefined;
-
-	const ipv6 = labelAddress === undefined ? resolveIpv6Endpoint(container, port, network, options) : undefined;
-	const ipv6Field = ipv6 === undefined || ipv6.address === address ? {} : { ipv6 };
-	return { address, port: registeredPort, ...ipv6Field };
-}
-
-/**
- * Returns the container's own IPv6 endpoint if the service is reached at the container's address. Otherwise returns the
- * host's IPv6 endpoint at which the port is published.
- */
-function resolveIpv6Endpoint(
-	container: Container,
-	port: ServicePort,
-	network: string | undefined,
-	options: AddressOptions,
-): Endpoint["ipv6"] {
-	if (options.internal || network !== undefined) {
-		const address = container.addresses6[network ?? mainNetwork(container, options) ?? ""];
-		return address === undefined ? undefined : { address, port: port.innerPort };
-	}
-
-	const bindings = container.bindings[`${port.innerPort}/${port.protocol}`] ?? [];
-	const binding = bindings.find(({ hostAddress }) => hostAddress.includes(":") && hostAddress !== "::");
-	return binding === undefined ? undefined : { address: binding.hostAddress, port: binding.hostPort };
+	return address === undefined ? undefined : { address, port: registeredPort };
 }
 
 /**

@@ -489,31 +489,16 @@ describe("which ports are registered", () => {
 
 describe("IPv6", () => {
 	const networks = { networkMode: "front", addresses: { front: "10.1.0.2" }, addresses6: { front: "2001:db8::2" } };
-	test.each<[string, ContainerDraft, Partial<MappingOptions>, unknown]>([
-		[
-			"the container's own",
-			{ exposed: ["80/tcp"], ...networks },
-			{ internal: true },
-			{ address: "2001:db8::2", port: 80 },
-		],
-		[
-			"a published one",
-			{ published: { "80/tcp": ["0.0.0.0:1", "2001:db8::9:2"] } },
-			{},
-			{ address: "2001:db8::9", port: 2 },
-		],
-		["every address of the host is none", { published: { "80/tcp": ["0.0.0.0:1", ":::2"] } }, {}, undefined],
-		["compat", { exposed: ["80/tcp"], ...networks }, { internal: true, compat: true }, undefined],
-	])("%s is registered in addition to the IPv4 address", (_, draft, options, ipv6) => {
-		const [service] = map(draft, { ...plain, ...options }).services;
-		expect(service?.address).toMatch(/^\d+\.\d+\.\d+\.\d+$/);
-		expect(service?.ipv6).toEqual(ipv6);
+	test("a container with both kinds of address is registered like one with IPv4 alone", () => {
+		const services = (draft: ContainerDraft) =>
+			map({ exposed: ["80/tcp"], ...draft }, { ...plain, internal: true }).services;
+		expect(services(networks)).toMatchObject([{ address: "10.1.0.2", port: 80 }]);
+		expect(services(networks)).toEqual(services({ ...networks, addresses6: {} }));
 	});
 
 	test("a container without an IPv4 address", () => {
 		const draft = { exposed: ["80/tcp"], ...networks, addresses: { front: "" } };
 		const [service] = map(draft, { ...plain, internal: true }).services;
 		expect(service).toMatchObject({ address: "2001:db8::2", port: 80 });
-		expect(service).not.toHaveProperty("ipv6");
 	});
 });

@@ -42,11 +42,9 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		expect((await registrator("-once")).exitCode).toBe(0);
 		expect(await registrator("diff")).toEqual({ exitCode: 0, stdout: "", stderr: "" });
 		const [service] = await waitForServiceCount(agent.address, 1);
-		expect(service).toMatchObject({
-			Address: address,
-			Port: 80,
-			TaggedAddresses: { lan_ipv6: { Address: expect.stringMatching(/^fd00:44::/), Port: 80 } },
-		});
+		expect(service).toMatchObject({ Address: address, Port: 80 });
+		// The container also has an IPv6 address, at which no check has seen it listen.
+		expect(JSON.stringify(service)).not.toContain("fd00:44::");
 	});
 
 	it("status pages", async () => {
