@@ -99,13 +99,13 @@ COPY --from=build /src/dist /src/images/health-check.sh /src/images/health-check
 # The health check needs socat, which older images of HAProxy lack.
 RUN command -v socat || { apt-get update && apt-get install -y --no-install-recommends socat && rm -rf /var/lib/apt/lists/*; }
 # /var/run becomes a relative symlink, because some versions of Docker reject `docker cp` if the socket is mounted under
-# an absolute one.
+# an absolute one. Users mount the host's /run below /host, where the agent's user must not reach its other sockets.
 RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
 	&& ln -s /opt/disco/disco-registrator.js /usr/local/bin/disco-registrator \
 	&& ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env \
 	&& echo 'disco:x:1000:1000::/data:/bin/sh' >>/etc/passwd && echo 'disco:x:1000:' >>/etc/group \
-	&& mkdir -p /data && ln -sfn ../run /var/run
+	&& mkdir -p /data && mkdir -m 700 /host && ln -sfn ../run /var/run
 # This container must never become a service, because HAProxy would then serve the agent's API on its public port.
 LABEL SERVICE_IGNORE=true disco.balancer=true
 ENV NODE_ENV=production

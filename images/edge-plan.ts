@@ -22,7 +22,7 @@ existing one. DISCO_LABELS=nginx-proxy,traefik translates the labels of those pr
 
 These commands install disco, disco-template, disco-env and disco-registrator on the machine, and give them a token:
 
-  docker run --rm disco-edge tools | sudo tar -x -C /usr/local
+  docker run --rm --log-driver none disco-edge tools | sudo tar -x -C /usr/local
   disco login -docker
 `;
 

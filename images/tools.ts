@@ -6,7 +6,7 @@ import { version } from "../lib/version.ts";
 
 const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];
 const libraryDir = "lib/disco";
-const installCommand = "docker run --rm disco-edge tools | sudo tar -x -C /usr/local";
+const installCommand = "docker run --rm --log-driver none disco-edge tools | sudo tar -x -C /usr/local";
 
 /**
  * Writes a tar archive of the four programs and their Node binary to standard output, in the same layout as

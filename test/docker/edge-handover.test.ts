@@ -181,6 +181,7 @@ it("with the socket's directory mounted, the container follows a restarted Docke
 	await machine.docker("rm", "-f", "disco");
 	await machine.start([], [mount, "--env=DOCKER_HOST=unix:///host/run/docker.sock"]);
 	await machine.answers("echo.test", "echo");
+	await expect(machine.docker("exec", "-u", "disco", "disco", "ls", "/host/run")).rejects.toThrow("Permission denied");
 
 	await withoutFailedRequest(machine, site, async () => {
 		await succeed("bash", ["scripts/docker-engine.sh", "restart", engineDir]);

@@ -28,7 +28,8 @@ afterAll(async () => {
 
 it("two lines give the host the programs and a token", async () => {
 	const install = findPageCommand("README.md", "docker run --rm").replace(/ +#.*/, "");
-	await shell(install.replace("--rm", "--rm --log-driver none").replace("sudo ", "").replace("/usr/local", "."));
+	expect(install).toContain("--log-driver none");
+	await shell(install.replace("sudo ", "").replace("/usr/local", "."));
 	expect(readdirSync(join(home, "bin"))).toEqual(["disco", "disco-env", "disco-registrator", "disco-template"]);
 	expect(readdirSync(join(home, "lib/disco/examples/haproxy"))).toContain("reload");
 
