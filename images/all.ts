@@ -29,7 +29,7 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 	const agent = childProgram(
 		nodeProcesses,
 		"agent",
-		["disco", "agent", ...serverArgs, "-bind=0.0.0.0", "-client=0.0.0.0", "-ui", ...args],
+		["disco", "agent", ...serverArgs, "-client=0.0.0.0", "-ui", ...args],
 		{
 			env: { ...sharedVariables(env, args), DISCO_NOTIFY, DISCO_CONTAINER_OWNER: owner },
 			user: lookUpUser("disco"),

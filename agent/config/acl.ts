@@ -53,6 +53,11 @@ export interface AclConfig {
 	readonly tokens: ConfiguredTokens;
 }
 
+/** Returns whether a request is refused unless a policy allows it. */
+export function deniesByDefault({ enabled, defaultPolicy, countsOnly }: AclConfig): boolean {
+	return enabled && defaultPolicy === "deny" && countsOnly !== true;
+}
+
 const ttlMsDefault = 30_000;
 
 /** Reads the `acl` block. Fails with `CONFIG_INVALID` if `default_policy` or `down_policy` is invalid. */

@@ -48,7 +48,9 @@ export function checkContradictions(fragment: Fragment): void {
  * Rejects a configuration in which two listeners (DNS, HTTP, gossip and so on) use the same address and port. Fails
  * with a `CONFIG_INVALID` error that mentions both.
  */
-export function checkPortConflicts(config: RuntimeConfig): void {
+export function checkPortConflicts(
+	config: Pick<RuntimeConfig, "dnsListen" | "http" | "https" | "ports" | "bindAddress" | "server">,
+): void {
 	const { dnsListen, http, https, ports, bindAddress, server } = config;
 	const bindAddresses = [bindAddress];
 	const listeners: { readonly name: string; readonly address: string; readonly port: number }[] = [];

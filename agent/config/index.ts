@@ -1,4 +1,4 @@
-export type { AclConfig, ConfiguredTokens, DownPolicy } from "./acl.ts";
+export { type AclConfig, type ConfiguredTokens, type DownPolicy, deniesByDefault } from "./acl.ts";
 export { parseRecursor } from "./addresses.ts";
 export type { BackupConfig } from "./backup.ts";
 export type { ClusterConfig } from "./cluster.ts";

@@ -26,6 +26,7 @@ import type { Fragment } from "./keys.ts";
 import { historyRules } from "./kv-history.ts";
 import { clientAddresses, listenConfig } from "./listen.ts";
 import { logConfig } from "./log.ts";
+import { isConfiguredAlone } from "./lone-server.ts";
 import { mergeFragments } from "./merge.ts";
 import { datacenterName, nodeId, nodeLocality, nodeName } from "./node.ts";
 import { migrateOlderKeys } from "./older-keys.ts";
@@ -188,7 +189,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	const staysForRestart = !compat && readEdgeStart(host.env) !== undefined;
 	for (const warning of unusedKeyWarnings(fragment)) warn(warning);
 
-	const config: RuntimeConfig = {
+	const config: Omit<RuntimeConfig, "isConfiguredAlone"> = {
 		dev,
 		compat,
 		...role,
@@ -240,7 +241,11 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 
 	checkPortConflicts(config);
 	if (engine !== undefined) checkEngineLimits(config.httpSettings);
-	return deepFreeze({ ...config, warnings: [...config.warnings, ...securityWarnings(config)] });
+	return deepFreeze({
+		...config,
+		isConfiguredAlone: isConfiguredAlone(fragment, config, { isInImage: Boolean(host.env["DISCO_IMAGE_COMMAND"]) }),
+		warnings: [...config.warnings, ...securityWarnings(config)],
+	});
 }
 
 function uiSettings(

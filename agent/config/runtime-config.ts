@@ -92,6 +92,8 @@ export interface RuntimeConfig {
 	readonly datacenter: string;
 	readonly primaryDatacenter: string;
 	readonly bindAddress: string;
+	/** Whether this server bootstraps alone and names no address, key or other machine (agent/runtime/lone-server.ts). */
+	readonly isConfiguredAlone: boolean;
 	readonly advertiseAddress: string;
 	readonly advertiseWanAddress: string;
 	/** The node's addresses in the catalog, by tag: `lan`, `lan_ipv4`, `wan` and others. */

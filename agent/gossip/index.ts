@@ -18,7 +18,7 @@ export type { QueryOptions, QueryReply, QueryResult } from "./serf/query.ts";
 export type { MemberAck, Reachability } from "./serf/reachability.ts";
 export { Serf, type SerfOptions } from "./serf/serf.ts";
 export { type SerfSettings, serfSettings } from "./serf/settings.ts";
-export { openSnapshot, type PoolSnapshot, type RememberedMember } from "./serf/snapshot.ts";
+export { openSnapshot, type PoolSnapshot, type RememberedMember, readRecordedMembers } from "./serf/snapshot.ts";
 export type { RemoteNode } from "./swim/delegate.ts";
 export { type SwimSettings, swimPresets } from "./swim/settings.ts";
 export { encryptionFailures } from "./wire/encryption-failures.ts";

@@ -17,6 +17,8 @@ export interface RegistrationRules {
 	readonly lenient: boolean;
 	/** Whether checks may run commands. */
 	readonly scriptChecks: boolean;
+	/** Whether this caller may not register commands, even if `scriptChecks` is on. */
+	readonly isCallerUntrusted?: boolean;
 }
 
 /** Returns whether a check runs a command on this machine or in a container. */
@@ -28,9 +30,14 @@ export function runsCommand({ kind, args }: Pick<CheckPlan, "kind" | "args">): b
  * Fails with `SCRIPT_CHECKS_OFF` for a check that runs a command, unless the rules allow it. The restriction exists
  * because any client that may register such checks can run arbitrary commands on this machine.
  */
-export function assertScriptsAllowed(plan: CheckPlan, { source, scriptChecks }: RegistrationRules): void {
-	if (!scriptChecks && runsCommand(plan)) throw new DiscoError("SCRIPT_CHECKS_OFF", scriptsOffText[source]);
+export function assertScriptsAllowed(plan: CheckPlan, rules: RegistrationRules): void {
+	if (!runsCommand(plan)) return;
+	if (!rules.scriptChecks) throw new DiscoError("SCRIPT_CHECKS_OFF", scriptsOffText[rules.source]);
+	if (rules.isCallerUntrusted) throw new DiscoError("SCRIPT_CHECKS_OFF", untrustedCallerText);
 }
+
+const untrustedCallerText =
+	"Scripts are disabled on this agent from remote calls, because ACLs do not deny by default; register the check from the agent's machine over loopback or a Unix socket, or turn on access control";
 
 const scriptsOffText: Readonly<Record<Source, string>> = {
 	api: "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true",

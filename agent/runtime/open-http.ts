@@ -60,7 +60,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 
 	const server = createHttpServer({
 		config: Object.assign(
-			httpConfig(config, () => active.current().config.acl.defaultPolicy, containerHttpAddresses(context)),
+			httpConfig(config, () => active.current().config.acl, containerHttpAddresses(context)),
 			{
 				isMachineToken: (secret: string) => secret !== "" && secret === active.current().config.identity?.tokens.dns,
 			},

@@ -126,6 +126,7 @@ export async function openOwnDatacenter(
 	pool = await openPool({
 		config,
 		self,
+		isAlone: server?.isAlone ?? false,
 		dataDir: config.dev ? "" : config.dataDir,
 		clock,
 		random,

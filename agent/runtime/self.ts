@@ -2,7 +2,7 @@ import { arch, cpus, platform } from "node:os";
 import { ownAddresses } from "../../lib/api/verdict/machine/addresses.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { apiVersion, version } from "../../lib/version.ts";
-import type { RuntimeConfig } from "../config/index.ts";
+import { deniesByDefault, type RuntimeConfig } from "../config/index.ts";
 import type { EtcdStats } from "../etcd/index.ts";
 import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
 import type { LogState } from "../raft/index.ts";
@@ -101,7 +101,7 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 		// `consul debug` reads this. If it is false, the command does not request Go profiles.
 		EnableDebug: false,
 		EnableLocalScriptChecks: config.scriptChecks.file,
-		EnableRemoteScriptChecks: config.scriptChecks.api,
+		EnableRemoteScriptChecks: config.scriptChecks.api && (config.compat || deniesByDefault(config.acl)),
 		HTTPAddrs: listenUrls("tcp", config.http),
 		HTTPSAddrs: listenUrls("tcp", config.https),
 		ACLsEnabled: config.acl.enabled,

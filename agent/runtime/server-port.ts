@@ -9,6 +9,8 @@ import { countServedCalls } from "./metrics/index.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 
 interface PortServices {
+	/** The address to listen on. */
+	readonly host: string;
 	readonly endpoints: GuardedEndpoints;
 	readonly grpc: GrpcService;
 	readonly access: Access;
@@ -22,7 +24,7 @@ interface PortServices {
 export async function openServerPort(
 	{ config, active, pool, network, rpcTls, queue, metrics, clock, logger }: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
-	{ endpoints, grpc, access, explain }: PortServices,
+	{ host, endpoints, grpc, access, explain }: PortServices,
 ): Promise<Listener | undefined> {
 	const { server: port } = config.ports;
 	if (port < 0) {
@@ -37,7 +39,7 @@ export async function openServerPort(
 		return await listenOnServerPort({
 			network,
 			clock,
-			host: config.bindAddress,
+			host,
 			port,
 			...config.cluster.serverPort,
 			queue,

@@ -2,6 +2,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
+import { nodeDisk } from "../../lib/node/index.ts";
 import { readMemoryLimits } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endpoints/index.ts";
@@ -21,6 +22,7 @@ import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
 import { applyHistoryRules } from "./history-rules.ts";
 import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
+import { isLoneServer, loneServerHost, loneServerText } from "./lone-server.ts";
 import { requireLog } from "./lost-log.ts";
 import { registerServerGauges, traceChanges } from "./metrics/index.ts";
 import type { LanPool } from "./pool/index.ts";
@@ -38,6 +40,8 @@ const clockTimeoutMs = 5_000;
 
 /** The part of an agent that only servers have. */
 export interface RunningServer extends ServerCore {
+	/** Whether this server listens for other agents only on loopback (lone-server.ts). */
+	readonly isAlone: boolean;
 	/** Serves requests from this server's state where possible. */
 	readonly endpoints: GuardedEndpoints;
 	/** Returns endpoints that use this server's state and do not check tokens. */
@@ -128,7 +132,10 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	let explain: Explain = async () => {
 		throw new DiscoError("ACL_EXPLAIN_ELSEWHERE", "the server is starting; try again", { retryable: true });
 	};
+	const isAlone = await isLoneServer(config, { raftServerCount: engine.raft?.serverIds().length ?? 1, disk: nodeDisk });
+	if (isAlone) logger.named("agent").info(loneServerText);
 	const listener = await openServerPort(deps, core, {
+		host: isAlone ? loneServerHost : config.bindAddress,
 		endpoints: servedEndpoints,
 		grpc,
 		access,
@@ -139,6 +146,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	const writeHistoryRules = applyHistoryRules(config, { engine, kv, clock, logger });
 
 	return {
+		isAlone,
 		endpoints,
 		unguardedEndpoints: local.current,
 		get permissions() {

@@ -21,7 +21,7 @@ const remote = ["10.0.0.1", "128.0.0.1", "12.7.0.1", "1.127.0.1", "0.0.0.0", "::
 const mapped = "::ffff:127.0.0.1";
 const lookAlikes = ["localhost.example.com", "127.0.0.1.example.com"];
 
-const guard = createCrossSiteGuard({ nodeName: "n1", compat: false });
+const guard = createCrossSiteGuard({ nodeName: "n1", compat: false, deniesByDefault: true });
 const bracketed = (host: string) => hostPort(host, 8500);
 
 function keepsPlainHttp(address: string): boolean {
@@ -71,7 +71,12 @@ it.each<[string, (address: string) => boolean, string[], string[]]>([
 	["remote scripts are safe on loopback", mayRunScripts, ["localhost"], [mapped]],
 	["a local tool shares the agent's clock", sharesClock, [], [mapped]],
 	["a local page may write", mayWriteFrom, ["localhost", mapped], lookAlikes],
-	["a local browser is checked for DNS rebinding", isCheckedForRebinding, [mapped], ["", "::ffff:10.0.0.1"]],
+	[
+		"despite ACLs, a local browser is checked for DNS rebinding",
+		isCheckedForRebinding,
+		[mapped],
+		["", "::ffff:10.0.0.1"],
+	],
 	["loopback is reached without a proxy", bypassesProxy, ["localhost", "LOCALHOST", mapped], lookAlikes],
 	["nobody is told to publish a port on loopback", isNoAdviceForPublishing, [], ["localhost"]],
 ])("%s", (_rule, isLocal, alsoLocal, alsoRemote) => {

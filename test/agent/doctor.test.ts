@@ -312,7 +312,8 @@ describe("disco doctor finds", () => {
 		writeFileSync(join(dir, "config.json"), '{"enable_script_checks": true}');
 		const open = await startAgent(`${network}.33`, {
 			dir,
-			args: ["-client=0.0.0.0", `-config-file=${join(dir, "config.json")}`],
+			// Only `-compat` lets other machines register scripts without a token.
+			args: ["-compat", "-client=0.0.0.0", `-config-file=${join(dir, "config.json")}`],
 		});
 
 		try {

@@ -173,18 +173,39 @@ export async function openSnapshot(deps: {
 	};
 }
 
+/** Returns all members in a snapshot, including those that have failed or left since it was last compacted. */
+export async function readRecordedMembers(
+	disk: Pick<Disk, "read">,
+	path: string,
+): Promise<readonly RememberedMember[]> {
+	return parseLines(await disk.read(path)).flatMap(({ key, value }) =>
+		key === "alive" ? (parseMember(value) ?? []) : [],
+	);
+}
+
+function parseMember(value: string): RememberedMember | undefined {
+	const [, name = "", host = "", port = ""] = aliveValuePattern.exec(value) ?? [];
+	return name === "" ? undefined : { name, address: { host, port: Number(port) } };
+}
+
+function parseLines(content: Uint8Array | undefined): readonly { readonly key: string; readonly value: string }[] {
+	const text = content === undefined || content.length > readSizeBytesMax ? "" : new TextDecoder().decode(content);
+	return text.split("\n").map((line) => {
+		const [, key = "", value = ""] = linePattern.exec(line) ?? [];
+		return { key, value };
+	});
+}
+
 /** Reads a snapshot. Skips malformed lines, for example a last line that was cut off. */
 function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolean): SnapshotState {
 	const alive = new Map<string, Address>();
 	const clocks = { clock: 0, eventClock: 0, queryClock: 0 };
-	const text = content === undefined || content.length > readSizeBytesMax ? "" : new TextDecoder().decode(content);
 
-	for (const line of text.split("\n")) {
-		const [, key = "", value = ""] = linePattern.exec(line) ?? [];
+	for (const { key, value } of parseLines(content)) {
 		switch (key) {
 			case "alive": {
-				const [, name = "", host = "", port = ""] = aliveValuePattern.exec(value) ?? [];
-				if (name !== "") alive.set(name, { host, port: Number(port) });
+				const member = parseMember(value);
+				if (member !== undefined) alive.set(member.name, member.address);
 				break;
 			}
 			case "not-alive":

@@ -2,6 +2,7 @@ import type { Address, Clock, DatagramSocket, Listener, Network, Random, Timer }
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { decode } from "../../../lib/msgpack/index.ts";
+import { isLoopbackIp } from "../../../lib/net/loopback.ts";
 import { type Framing, overheadBytes } from "../wire/framing.ts";
 import { ack, alive, dead, indirectPing, messageType, nack, ping, suspect } from "../wire/messages.ts";
 import { decodePacket, encodePacket } from "../wire/packet.ts";
@@ -190,7 +191,10 @@ export class Swim {
 
 	/** Sends a message to one member as a datagram. */
 	sendTo(to: Address, message: Uint8Array): void {
-		this.#send(to, [userMessage(message)]);
+		// A member that listens only on loopback cannot reach itself at the address that it advertises.
+		const { host } = this.#options.bind;
+		const isSelf = to.host === this.#advertise.host && to.port === this.#advertise.port;
+		this.#send(isSelf && isLoopbackIp(host) ? { ...to, host } : to, [userMessage(message)]);
 	}
 
 	/** Stops the timers and closes the sockets. Idempotent. */

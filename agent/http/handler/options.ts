@@ -55,6 +55,10 @@ export interface HttpConfig extends Partial<HttpSettings> {
 	readonly isMachineToken?: (secret: string) => boolean;
 	/** Value of the `X-Consul-Default-ACL-Policy` header (default: `allow`). */
 	readonly defaultAclPolicy?: "allow" | "deny";
+	/** Whether ACLs are on and really deny by default, which `defaultAclPolicy` alone does not say (default: false). */
+	readonly deniesByDefault?: boolean;
+	/** Returns whether an address belongs to one of this machine's interfaces. */
+	readonly isOwnAddress?: (address: string) => boolean;
 }
 
 /** The metrics that `/v1/agent/metrics` shows. The API also records its request durations in them. */

@@ -1,10 +1,10 @@
 import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { isLoopbackPeer } from "../../../lib/net/loopback.ts";
 import { announcementBody, announcementBytesMax, toAnnouncement } from "../../datacenter/index.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
+import { isLocalCaller } from "../handler/local-caller.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../handler/reply.ts";
 import { filteredByAclsHeader } from "../handler/response-headers.ts";
@@ -135,15 +135,9 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	if (outcome === "incomplete") return unknownAnnouncement();
 
 	// A held renewal needs a connection of its own, which could be the one that a client's limit leaves for its queries.
-	const renewable = isDirectlyConnected(request) && !config.connectionsPerClientMax ? "held" : "true";
+	// Across a network or a proxy, that connection may also stay open when the tool dies.
+	const renewable = isLocalCaller(request) && !config.connectionsPerClientMax ? "held" : "true";
 	return empty(200, { "X-Disco-Renewable": renewable, "X-Disco-Updatable": "true" });
-}
-
-/** Returns whether the connection closes when the tool dies. It may not across a network or a proxy. */
-function isDirectlyConnected(request: ApiRequest): boolean {
-	const address = request.connectionAddress();
-	const isUnixSocket = address === "";
-	return (isUnixSocket || isLoopbackPeer(address)) && request.headers["x-forwarded-for"] === undefined;
 }
 
 function unknownAnnouncement(): Reply {

@@ -3,6 +3,7 @@ import { connect } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import type { HttpConfig } from "../index.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
+import { createCrossSiteGuard } from "./cross-site-guard.ts";
 
 afterEach(closeAgents);
 
@@ -56,6 +57,16 @@ describe("requests of other sites' pages", () => {
 		expect(await ask(port, "GET", { ...browser, Host: host }, "/v1/catalog/nodes")).toBe(403);
 		expect(await ask(port, "GET", { ...browser, Host: host }, "/v1/agent/self")).toBe(403);
 		expect(await ask(port, "GET", { ...browser, Host: `localhost:${port}` }, "/v1/agent/self")).toBe(200);
+	});
+
+	it.each(["172.17.0.1", "fd00::1", ""])("cannot rebind a name from %j, until ACLs deny by default", (peer) => {
+		const settings = { nodeName: "n1", compat: false, deniesByDefault: false };
+		const guard = createCrossSiteGuard(settings);
+		const status = (host: string) => guard.check("GET", { host, "accept-language": "en" }, () => peer)?.status;
+
+		expect(["site.example:8500", "localhost:8500", "10.0.0.1:8500"].map(status)).toEqual([403, undefined, undefined]);
+		settings.deniesByDefault = true;
+		expect(status("site.example:8500")).toBeUndefined();
 	});
 
 	it.each<[why: string, headers: Record<string, string>]>([

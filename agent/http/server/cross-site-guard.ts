@@ -29,14 +29,10 @@ const localHostNames = [
 	"host.minikube.internal",
 ];
 
-type Settings = Pick<HttpConfig, "allowedHosts" | "compat" | "dnsDomains" | "nodeName">;
+type Settings = Pick<HttpConfig, "allowedHosts" | "compat" | "deniesByDefault" | "dnsDomains" | "nodeName">;
 
-export function createCrossSiteGuard({
-	allowedHosts = [],
-	compat,
-	dnsDomains = [],
-	nodeName,
-}: Settings): CrossSiteGuard {
+export function createCrossSiteGuard(settings: Settings): CrossSiteGuard {
+	const { allowedHosts = [], compat, dnsDomains = [], nodeName } = settings;
 	if (compat || allowedHosts.includes("*")) return { check: () => undefined };
 
 	const isLocalName = createMatcher([...localHostNames, nodeName.toLowerCase()]);
@@ -81,8 +77,10 @@ export function createCrossSiteGuard({
 
 			if (!isFromBrowser(headers)) return undefined;
 			if (isWrite && isCrossSite(host, headers, origin)) return forbiddenReply(origin ?? "another site");
-			// Rebinding is checked only for browsers on this machine, which connect from a loopback address.
-			return isLoopbackPeer(address()) && isDnsRebinding(host, headers, origin) ? forbiddenReply(host) : undefined;
+			// Any peer can be a browser, for example behind a published port. If ACLs deny by default, another site's page
+			// gains nothing without a token, so users on other machines may then open the web UI under any name.
+			const isChecked = !settings.deniesByDefault || isLoopbackPeer(address());
+			return isChecked && isDnsRebinding(host, headers, origin) ? forbiddenReply(host) : undefined;
 		},
 	};
 }

@@ -58,6 +58,8 @@ export interface Renewal {
 export function renewCertificate(
 	{ identity: initialIdentity, dataDir, advertiseAddress, ports }: RuntimeConfig,
 	parts: {
+		/** The address at which this server reaches itself, if that is not the advertised one. */
+		readonly ownHost?: string | undefined;
 		/** Returns `host:port` of the server ports of all other servers that gossip reaches. */
 		readonly servers: () => readonly string[];
 		/** Returns the gossip addresses of those servers. */
@@ -82,7 +84,7 @@ export function renewCertificate(
 	 * A server also sends the request to itself, so that the state records the new expiry date even if there is no other
 	 * server.
 	 */
-	const self = initialIdentity.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
+	const self = initialIdentity.kind === "server" ? [hostPort(parts.ownHost ?? advertiseAddress, ports.server)] : [];
 	/** Random jitter, so that agents that were admitted together do not renew together. */
 	const jitterMs = random.next() * dayMs;
 

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { type Address, type Clock, type Disk, type Network, type Random, shuffle } from "../../../lib/env/index.ts";
+import { isCausedBy } from "../../../lib/error-causes.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { ipNetworks } from "../../../lib/net/ip-networks.ts";
@@ -20,8 +21,12 @@ import {
 	swimPresets,
 } from "../../gossip/index.ts";
 import type { AgentMemberRecord, MemberPool } from "../../local/index.ts";
+import { loneServerHost, loneServerText } from "../lone-server.ts";
 import { resolveJoinAddress } from "./join-address.ts";
 import { openKeyring } from "./keyring-file.ts";
+
+const firstServerAdvice =
+	"a first server with -bootstrap accepts other machines only if it is started with -bind=ADDRESS";
 
 /** Size of a new gossip key. */
 const keyBytes = 32;
@@ -29,6 +34,8 @@ const keyBytes = 32;
 /** The dependencies that every gossip pool needs. */
 export interface PoolDependencies {
 	readonly config: RuntimeConfig;
+	/** Whether this is a lone server, whose pools listen only on loopback and have no other members. */
+	readonly isAlone: boolean;
 	/** The directory for keys and known members. Empty if nothing should be stored. */
 	readonly dataDir: string;
 	readonly clock: Clock;
@@ -116,7 +123,7 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 
 /** Opens the pool's sockets. Errors: `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`, `KEYRING_FILE_INVALID`. */
 export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOptions): Promise<GossipPool> {
-	const { config, dataDir, clock, random, network, disk, logger } = deps;
+	const { config, isAlone, dataDir, clock, random, network, disk, logger } = deps;
 	const { self, fileName: name } = poolOptions;
 
 	const loadKeyring = (gossip: GossipConfig, { isUserKey }: { readonly isUserKey: boolean }) =>
@@ -162,7 +169,7 @@ export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOp
 	const serf = new Serf({
 		swim: {
 			name: self.name,
-			bind: { host: poolOptions.bindHost, port: self.port },
+			bind: { host: isAlone ? loneServerHost : poolOptions.bindHost, port: self.port },
 			advertise: { host: self.address, port: self.port },
 			settings: poolOptions.settings,
 			framing,
@@ -182,7 +189,9 @@ export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOp
 		...(snapshot === undefined ? {} : { clocks: snapshot.clocks }),
 		matches: matchesRe2,
 		onEvent: (event) => {
-			snapshot?.onEvent(event);
+			// A lone server does not record itself, because the entry would pass for another member once the server has a
+			// new name and address, as in a new container.
+			if (!(isAlone && "member" in event)) snapshot?.onEvent(event);
 			if ("member" in event)
 				logger.info(
 					`serf: EventMember${memberEventNames[event.kind]}: ${event.member.name} ${event.member.address.host}`,
@@ -192,7 +201,8 @@ export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOp
 		saveKeys: persistKeys,
 		fetchKey: deps.fetchKey,
 		onNameConflict: poolOptions.onNameConflict,
-		findRejectionReason: poolOptions.findRejectionReason,
+		findRejectionReason: (node) =>
+			isAlone && node.name !== self.name ? loneServerText : poolOptions.findRejectionReason(node),
 	});
 
 	try {
@@ -202,7 +212,7 @@ export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOp
 		await snapshot?.close();
 		throw withPortAdvice(error, poolOptions.fileName);
 	}
-	void rejoin(serf, snapshot, random, logger);
+	if (!isAlone) void rejoin(serf, snapshot, random, logger);
 
 	return {
 		serf,
@@ -214,7 +224,10 @@ export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOp
 			const own = records.filter((record) => record.name === self.name);
 			return [...own, ...records.filter((record) => record.name !== self.name)];
 		},
-		joinAny: (addresses) => joinAny(serf, addresses, self.port),
+		joinAny: async (addresses) => {
+			if (isAlone) throw new DiscoError("JOIN_FAILED", loneServerText);
+			await joinAny(serf, addresses, { defaultPort: self.port, compat: config.compat });
+		},
 		replaceKeys: async (text) => {
 			const key = new Uint8Array(Buffer.from(text, "base64"));
 			if (keyring === undefined || (keyring.keys.length === 1 && keyring.has(key))) return;
@@ -303,7 +316,11 @@ const memberEventNames = { join: "Join", leave: "Leave", failed: "Failed", updat
  * time with each other's addresses could form separate pools. Joining the agent's own address counts as a success only
  * if no other address fails.
  */
-async function joinAny(serf: Serf, addresses: readonly string[], defaultPort: number): Promise<void> {
+async function joinAny(
+	serf: Serf,
+	addresses: readonly string[],
+	{ defaultPort, compat }: { readonly defaultPort: number; readonly compat: boolean },
+): Promise<void> {
 	const ownAddress = serf.swim.address;
 	const outcomes = await Promise.allSettled(
 		addresses.map(async (text) => {
@@ -321,8 +338,10 @@ async function joinAny(serf: Serf, addresses: readonly string[], defaultPort: nu
 
 	const count = `${failed.length} error${failed.length === 1 ? "" : "s"} occurred:`;
 	const errors = failed.map(({ reason }): unknown => reason);
-	throw new DiscoError("JOIN_FAILED", [count, ...errors.map(errorMessage)].join("\n\t* "), {
-		cause: new AggregateError(errors),
+	const cause = new AggregateError(errors);
+	const advice = !compat && isCausedBy(cause, "CONNECTION_REFUSED") ? `; ${firstServerAdvice}` : "";
+	throw new DiscoError("JOIN_FAILED", [count, ...errors.map(errorMessage)].join("\n\t* ") + advice, {
+		cause,
 		retryable: true,
 	});
 }

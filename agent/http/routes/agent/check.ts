@@ -1,18 +1,13 @@
 import type { CheckStatus } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { anything, decodeBody, objectOf, text } from "../../../../lib/json/index.ts";
-import {
-	assertScriptsAllowed,
-	buildStandaloneCheck,
-	checkFields,
-	parseStatus,
-	type RegistrationRules,
-} from "../../../registration/index.ts";
+import { assertScriptsAllowed, buildStandaloneCheck, checkFields, parseStatus } from "../../../registration/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { empty, plainText, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Operation, Route } from "../../handler/route.ts";
+import { registrationRules } from "./registration-rules.ts";
 
 const updateBody = objectOf({ Status: text, Output: text, Namespace: anything, Partition: anything });
 
@@ -58,8 +53,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 		throw badRequest(`Bad check status ${JSON.stringify(fields.Status)}; expected passing, warning or critical`);
 	}
 
-	const { compat, scriptChecks } = context.config;
-	const rules: RegistrationRules = { source: "api", lenient: !compat, scriptChecks };
+	const rules = registrationRules(request, context.config);
 	const plan = buildStandaloneCheck(fields, rules);
 	const { serviceId } = plan.content;
 	const service = context.local.services().get(serviceId)?.content;

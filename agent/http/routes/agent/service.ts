@@ -6,7 +6,6 @@ import type { LocalService } from "../../../local/index.ts";
 import {
 	parseServiceRegistration,
 	parseServiceRegistrations,
-	type RegistrationRules,
 	type ServiceRegistration,
 	serviceBody,
 	servicesBody,
@@ -20,6 +19,7 @@ import { parseWaitParam } from "../../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { drainReason } from "../drain-reason.ts";
+import { registrationRules } from "./registration-rules.ts";
 
 /** `/v1/agent/service/...` registers, reads and removes the services of this agent. */
 export const agentServiceRoutes: readonly Route[] = [
@@ -78,7 +78,7 @@ function lookUpServiceName(request: ApiRequest, { local }: Context): string | un
 }
 
 async function register(request: ApiRequest, context: Context): Promise<Reply> {
-	const registration = parseServiceRegistration(jsonBody(request), registrationRules(context));
+	const registration = parseServiceRegistration(jsonBody(request), registrationRules(request, context.config));
 	authorizeRegistration(request, context, registration);
 	await registerOne(request, context, registration);
 	return empty();
@@ -87,16 +87,12 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 /** Registers all of the services or none of them. Every service is parsed and authorized before any is registered. */
 async function registerAll(request: ApiRequest, context: Context): Promise<Reply> {
 	const registrations = await inSlices(
-		parseServiceRegistrations(jsonBody(request), registrationRules(context)),
+		parseServiceRegistrations(jsonBody(request), registrationRules(request, context.config)),
 		context.clock,
 	);
 	for (const each of registrations) authorizeRegistration(request, context, each);
 	await Promise.all(registrations.map((each) => registerOne(request, context, each)));
 	return empty();
-}
-
-function registrationRules({ config }: Context): RegistrationRules {
-	return { source: "api", lenient: !config.compat, scriptChecks: config.scriptChecks };
 }
 
 /** Requires write permission for the new service, and for the existing service that it would replace. */
