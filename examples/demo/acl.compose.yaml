@@ -11,7 +11,6 @@ services:
       - -bootstrap
       - -node=disco
       - -data-dir=/data
-      - -bind=0.0.0.0
       - -client=0.0.0.0
       - -ui
       - -hcl=acl { enabled = true, default_policy = "deny", enable_token_persistence = true }
