@@ -21,9 +21,9 @@ export interface StoredHardState extends HardState {
 export async function writeHardState(
 	disk: Disk,
 	dir: string,
-	{ term, votedFor, newestSegment, isCatchingUp }: StoredHardState,
+	{ term, votedFor, newestSegment, isCatchingUp, isRecovering }: StoredHardState,
 ): Promise<void> {
-	const content = encodeChecked({ term, votedFor: votedFor ?? "", newestSegment, isCatchingUp });
+	const content = encodeChecked({ term, votedFor: votedFor ?? "", newestSegment, isCatchingUp, isRecovering });
 	await disk.writeAtomic(`${dir}/${fileName}`, content);
 }
 

@@ -34,8 +34,8 @@ peers.json next to this file on each of them, and start them again:
   { "id": "the server's node id", "address": "10.0.0.1:8300", "non_voter": false }
 ]
 
-The file must list every remaining server. A server reads it once at startup and removes it. Writes that no remaining server had received
-are lost.
+The file must list every remaining server. A server reads it once at startup and removes it. The servers elect a leader when all of them
+run, and continue with the newest of their logs. Writes that no remaining server had received are lost.
 `;
 
 export interface LogFiles {

@@ -87,6 +87,22 @@ class Servers {
 		return this.leader();
 	}
 
+	/** Stops all servers, and starts those in `ids` with a `peers.json` that lists `listed`. */
+	async recover(ids: readonly string[], listed: readonly string[]): Promise<void> {
+		for (const log of this.logs.values()) await log.close();
+		this.logs.clear();
+
+		const peers = listed.map((id) => ({ id, address: `${id}:8300` }));
+		for (const id of ids) {
+			await this.disks.get(id)?.writeAtomic("raft/peers.json", bytes(JSON.stringify(peers)));
+			await this.start(id);
+		}
+	}
+
+	texts(id: string): readonly string[] | undefined {
+		return this.machines.get(id)?.applied.map(([, text]) => text);
+	}
+
 	async leader(): Promise<RaftLog<string>> {
 		for (let tries = 0; tries < 100; tries++) {
 			await this.clock.advanceAsync(100);
@@ -510,6 +526,48 @@ describe("the log of several servers", () => {
 		await servers.during((await servers.leader()).propose(bytes("z")));
 		await servers.clock.advanceAsync(1_000);
 		expect(servers.machines.get(behind)?.applied.map(([, text]) => text)).toEqual(["x", "y", "z"]);
+	});
+
+	it("peers.json waits for every listed server, and a second file without the missing one ends the wait", async () => {
+		const servers = new Servers();
+		await servers.during((await servers.cluster(["a", "b", "c", "d", "e"])).propose(bytes("x")));
+
+		await servers.recover(["a", "b"], ["a", "b", "c"]);
+		await expect(servers.leader()).rejects.toThrow("no leader");
+
+		await servers.recover(["a", "b"], ["a", "b"]);
+		await servers.during((await servers.leader()).propose(bytes("y")));
+		await servers.clock.advanceAsync(1_000);
+		for (const id of ["a", "b"]) expect(servers.texts(id)).toEqual(["x", "y"]);
+	});
+
+	it("peers.json may list a server that has lost its data", async () => {
+		const servers = new Servers();
+		await servers.during((await servers.cluster(["a", "b", "c"])).propose(bytes("x")));
+		await servers.clock.advanceAsync(1_000);
+
+		await servers.recover(["a"], ["a", "b"]);
+		servers.disks.delete("b");
+		await servers.start("b");
+		await servers.during((await servers.leader()).propose(bytes("y")));
+		await servers.clock.advanceAsync(1_000);
+		expect(servers.texts("b")).toEqual(["x", "y"]);
+	});
+
+	it("a server that alone gets peers.json follows a leader that has no snapshot yet", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(["a", "b", "c"]);
+		await servers.during(leader.propose(bytes("x")));
+		const [id = ""] = [...servers.logs].find(([, log]) => log !== leader) ?? [];
+
+		await servers.logs.get(id)?.close();
+		await servers.disks
+			.get(id)
+			?.writeAtomic("raft/peers.json", bytes(JSON.stringify(leader.cluster().configuration.servers)));
+		await servers.start(id);
+		await servers.during(leader.propose(bytes("y")));
+		await servers.clock.advanceAsync(3_000);
+		expect(servers.texts(id)).toEqual(["x", "y"]);
 	});
 
 	it("peers.json recovers a log that contains a rejected snapshot", async () => {

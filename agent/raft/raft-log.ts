@@ -208,6 +208,11 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		return this.#loop?.raft.hardState.isCatchingUp === true;
 	}
 
+	/** Whether this server has read `peers.json`, and the remaining servers have not agreed on their data yet. */
+	get isRecovering(): boolean {
+		return this.#loop?.raft.hardState.isRecovering === true;
+	}
+
 	cluster(): ClusterView {
 		const { raft } = this.#requireLoop();
 		const nowMs = this.#options.clock.monotonicMs();

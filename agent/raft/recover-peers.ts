@@ -15,7 +15,8 @@ interface OpenedStore {
  * Recovers a cluster that has permanently lost its quorum. An operator puts the same `peers.json`
  * (`[{"id", "address", "non_voter"}]`) into the log directory of each remaining server. The listed servers become the
  * configuration, and all entries in the log count as committed. The result is stored as a snapshot before the file is
- * removed, so that a crash in between only repeats the recovery.
+ * removed, so that a crash in between only repeats the recovery. `core/recovery.ts` explains how the servers then agree
+ * on one of their snapshots.
  *
  * Returns `opened` if there is no `peers.json`. Otherwise, closes that store and returns the result of `reopen`. Fails
  * with `PEERS_INVALID`.
@@ -70,10 +71,9 @@ export async function recoverPeers<Result>(
 		indexOffset,
 	};
 	await store.recoverSnapshot(head, machine.snapshot());
-	// The operator has declared this log complete, so store a state without `isCatchingUp`. The vote for itself makes
-	// this server count as the most recent leader, so that it can be elected even if the only other voter has lost its
-	// data.
-	await store.saveHardState({ term: restored.hardState.term, votedFor: options.self.id });
+	// The operator has declared this log complete, so store a state without `isCatchingUp`. The vote for itself keeps
+	// this server from voting a second time in its current term.
+	await store.saveHardState({ term: restored.hardState.term, votedFor: options.self.id, isRecovering: true });
 
 	await disk.remove(path);
 	await store.close();

@@ -115,12 +115,22 @@ function countVote(state: RaftState, id: string, isCatchingUp: boolean, targetId
 		return;
 	}
 
-	const hasWon = isMajority(state.votes.size, voterCount(state)) || isUnanimous(state);
-	if (!hasWon) return;
+	if (!hasWon(state)) return;
 
 	const isLeadershipTransfer = false;
 	if (state.role === "pre-candidate") startElection(state, isLeadershipTransfer);
 	else becomeLeader(state);
+}
+
+/** Returns true if the votes so far are enough. A recovering server needs all of them (`recovery.ts`). */
+function hasWon(state: RaftState): boolean {
+	if (state.isRecovering) return haveAllVoted(state);
+	return isMajority(state.votes.size, voterCount(state)) || isUnanimous(state);
+}
+
+function haveAllVoted(state: RaftState): boolean {
+	// Count distinct IDs, because a voter that has moved to another voter's address can be in two of the sets.
+	return new Set([...state.votes, ...state.votesByReplacements, ...state.votesCatchingUp]).size === voterCount(state);
 }
 
 /**
@@ -130,7 +140,7 @@ function countVote(state: RaftState, id: string, isCatchingUp: boolean, targetId
  * while the only server that still has those entries is offline.
  */
 function isUnanimous(state: RaftState): boolean {
-	const { votes, votesByReplacements, votesCatchingUp } = state;
+	const { votes, votesByReplacements } = state;
 	const count = voterCount(state);
 
 	// With two voters, the other one may have become the leader, removed this server and continued with new servers
@@ -141,8 +151,7 @@ function isUnanimous(state: RaftState): boolean {
 	// least one server that still has its data.
 	if (state.isCatchingUp && votes.size === 0) return false;
 
-	// Count distinct IDs, because a voter that has moved to another voter's address can be in two of the sets.
-	return new Set([...votes, ...votesByReplacements, ...votesCatchingUp]).size === count;
+	return haveAllVoted(state);
 }
 
 /**
@@ -155,7 +164,8 @@ function isOtherLeaderRuledOut({ votes, votedFor, term, options: { self } }: Raf
 }
 
 function buildVoteResponse(state: RaftState, granted: boolean): Response {
-	return { ...buildResponse(state, granted), ...(state.isCatchingUp ? { isCatchingUp: true } : {}) };
+	const needsAllVoters = state.isCatchingUp || state.isRecovering;
+	return { ...buildResponse(state, granted), ...(needsAllVoters ? { isCatchingUp: true } : {}) };
 }
 
 /** Handles RequestVote (Raft figure 2). Checks the reasons for rejecting it in the same order as Consul. */

@@ -1,5 +1,6 @@
 import { assert } from "../../../lib/errors.ts";
 import { checkCaughtUp } from "./catch-up.ts";
+import { endRecovery } from "./recovery.ts";
 import {
 	appendEntry,
 	becomeFollower,
@@ -27,10 +28,12 @@ export function handleAppendRequest(state: RaftState, request: AppendRequest, to
 		return;
 	}
 
-	if (!previousEntryMatches(state, request)) {
+	if (state.isRecovering || !previousEntryMatches(state, request)) {
 		// The logs merely differ, so the leader may immediately retry with earlier entries.
 		const noRetryBackoff = true;
-		reply(state, token, buildResponse(state, false, noRetryBackoff));
+		const rejection = buildResponse(state, false, noRetryBackoff);
+		// A recovering server reports an empty log, so that the leader sends its snapshot.
+		reply(state, token, state.isRecovering ? { ...rejection, lastIndex: 0 } : rejection);
 		return;
 	}
 
@@ -59,15 +62,16 @@ export function handleSnapshotRequest(state: RaftState, request: SnapshotRequest
  * cluster.
  */
 function isFromAnotherCluster(state: RaftState, { index, term }: SnapshotMeta): boolean {
-	return index <= state.commitIndex && (state.entries.termAt(index) ?? term) !== term;
+	return !state.isRecovering && index <= state.commitIndex && (state.entries.termAt(index) ?? term) !== term;
 }
 
 /**
  * Returns false if the snapshot's last entry is already committed or in the log. The log then has everything in the
- * snapshot, and installing it would discard later entries that may be committed (Raft §7).
+ * snapshot, and installing it would discard later entries that may be committed (Raft §7). A recovering server needs
+ * any snapshot.
  */
 export function needsSnapshot(state: RaftState, { index, term }: SnapshotMeta): boolean {
-	return index > state.commitIndex && state.entries.termAt(index) !== term;
+	return state.isRecovering || (index > state.commitIndex && state.entries.termAt(index) !== term);
 }
 
 /** Confirms a snapshot without installing it, because the log already has its entries. */
@@ -83,6 +87,7 @@ export function snapshotInstalled(state: RaftState, snapshot: SnapshotMeta): voi
 	state.snapshot = snapshot;
 	state.commitIndex = snapshot.index;
 	state.configurations = [{ index: snapshot.configurationIndex, configuration: snapshot.configuration }];
+	endRecovery(state);
 }
 
 /** Returns true if the sender is the leader of the current or a later term, and records it as the leader. */

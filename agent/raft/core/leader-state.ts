@@ -11,6 +11,8 @@ export interface Progress {
 	 * - `snapshot`: not at all, because the follower needs compacted entries and is receiving a snapshot
 	 */
 	mode: "probe" | "pipeline" | "snapshot";
+	/** Whether the follower rejects all entries until it has received a snapshot (`recovery.ts`). */
+	needsSnapshot: boolean;
 	/** IDs of the calls with entries that are still waiting for a reply. */
 	readonly inFlight: Set<number>;
 	/** After a failure, the follower receives only heartbeats until this time. */
@@ -74,6 +76,7 @@ export function newProgress(nextIndex: number, nowMs: number): Progress {
 		matchIndex: 0,
 		nextIndex,
 		mode: "probe",
+		needsSnapshot: false,
 		inFlight: new Set(),
 		retryAtMs: nowMs,
 		failureCount: 0,

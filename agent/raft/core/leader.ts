@@ -4,6 +4,7 @@ import { endCatchUp } from "./catch-up.ts";
 import { isVoter, voters } from "./configuration.ts";
 import { isHeartbeat } from "./follower.ts";
 import { newProgress, type Progress } from "./leader-state.ts";
+import { endRecovery } from "./recovery.ts";
 import { dropInFlight, handleSnapshotReply, replicateTo, sendHeartbeatIfDue } from "./replication.ts";
 import { majorityValue } from "./rules.ts";
 import {
@@ -42,6 +43,7 @@ export function becomeLeader(state: RaftState): void {
 		transfer: undefined,
 		snapshotWanted: false,
 	};
+	endRecovery(state);
 
 	syncProgressRecords(state, state.entries.lastIndex + 1);
 	appendAsLeader(state, { type: "no-op", data: noData });
@@ -228,6 +230,8 @@ function handleRejection(state: RaftState, progress: Progress, request: AppendRe
 	dropInFlight(state, progress);
 	// A follower that has fewer entries than it once confirmed has lost its data.
 	if (response.lastIndex < progress.matchIndex) progress.matchIndex = 0;
+	// Every log matches at index 0, so this follower is recovering, and accepts only a snapshot.
+	if (request.previous.index === 0 && response.noRetryBackoff) progress.needsSnapshot = true;
 
 	const rejectedIndex = request.previous.index + 1;
 	const earlierIndex = Math.min(rejectedIndex - progress.stepBack, response.lastIndex + 1);

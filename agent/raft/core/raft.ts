@@ -95,7 +95,9 @@ export class Raft {
 	}
 
 	get hardState(): HardState {
-		const { term, votedFor, isCatchingUp, hasJustCaughtUp } = this.#state;
+		const { term, votedFor, isCatchingUp, hasJustCaughtUp, isRecovering } = this.#state;
+		if (isRecovering) return { term, votedFor, isRecovering };
+
 		// The end of catch-up may be recorded only after the entries are durable, so `takeBatch` stores it separately, as
 		// `hardStateAfter`.
 		return isCatchingUp || hasJustCaughtUp ? { term, votedFor, isCatchingUp: true } : { term, votedFor };

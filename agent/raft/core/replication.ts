@@ -16,7 +16,7 @@ export function replicateTo(state: RaftState, to: Peer, progress: Progress): voi
 		progress.inFlight.size < inFlightMax() &&
 		(progress.nextIndex <= state.entries.lastIndex || isCommitUpdateDue(state, progress))
 	) {
-		if (sendAppend(state, to, progress)) continue;
+		if (!progress.needsSnapshot && sendAppend(state, to, progress)) continue;
 		if (!sendSnapshot(state, to, progress)) return;
 	}
 }
@@ -87,6 +87,7 @@ export function handleSnapshotReply(
 		return;
 	}
 
+	progress.needsSnapshot = false;
 	progress.failureCount = 0;
 	progress.stepBack = 1;
 	progress.matchIndex = Math.max(progress.matchIndex, request.snapshot.index);

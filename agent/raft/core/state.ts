@@ -81,6 +81,8 @@ export interface RaftState {
 	catchUpGoal: Position | undefined;
 	/** Whether the next batch must record that catch-up has ended. */
 	hasJustCaughtUp: boolean;
+	/** Whether the snapshot comes from this server's own recovery, and may differ from those of the other servers. */
+	isRecovering: boolean;
 	/** Whether the disk has the current term and vote. */
 	hardStateDurable: boolean;
 	/** Whether the current term and vote are in a batch that has been handed to the disk. */
@@ -150,6 +152,7 @@ export function createState(options: RaftOptions, restored: Restored): RaftState
 		isCatchingUp: hardState.isCatchingUp === true || (first === undefined && snapshot === undefined),
 		catchUpGoal: undefined,
 		hasJustCaughtUp: false,
+		isRecovering: hardState.isRecovering === true,
 		hardStateDurable: true,
 		isHardStateBeingStored: false,
 		leader: undefined,

@@ -48,6 +48,8 @@ export interface HardState {
 	readonly votedFor: string | undefined;
 	/** Set when the server starts without a log, until it has the cluster's entries (`catch-up.ts`). */
 	readonly isCatchingUp?: true;
+	/** Set by `peers.json`, until this server has won an election or has the leader's snapshot (`recovery.ts`). */
+	readonly isRecovering?: true;
 }
 
 /**

@@ -29,6 +29,9 @@ const addressCacheMs = 1_000;
  */
 const joinedWithinMs = 10_000;
 
+/** If a recovery with `peers.json` has no leader after this time, a warning is logged. */
+const recoveredWithinMs = 20_000;
+
 type Dependencies = ReplicatedDependencies<RaftEngine>;
 
 /** The servers as seen by Raft and gossip. */
@@ -193,7 +196,7 @@ function findRejectionReason(
  * Bootstraps a cluster according to `bootstrap` or `bootstrap_expect`, or waits until an existing cluster adds this
  * server.
  */
-function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormation {
+function formCluster(deps: Dependencies, { isRunning, configuredServers }: RaftView): ClusterFormation {
 	const { config, self, servers, clock, logger } = deps;
 	const { log } = deps.engine;
 	const { fetchPeers } = createServerQueries(deps);
@@ -218,6 +221,18 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 		);
 	}
 
+	function warnIfRecovering(): void {
+		if (!log.isRecovering || !isRunning()) return;
+		logger.warn(
+			"the recovery needs every server in peers.json, because any of them may have the newest writes. Start them all with the same file. If one of them is lost too, stop the others, and write peers.json again without it",
+			{
+				servers: configuredServers()
+					.map(({ address }) => address)
+					.join(", "),
+			},
+		);
+	}
+
 	const bootstrapAlone = () => void log.bootstrap({ servers: [{ ...self, voter: true }] });
 	const joinsOthers = config.join.start.length + config.join.retry.length > 0;
 	if (config.bootstrap && joinsOthers && !hasLog())
@@ -233,6 +248,7 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 	else if (config.bootstrap) bootstrapAlone();
 
 	if (config.bootstrapExpect === 0 && !hasLog()) warningTimer = clock.after(joinedWithinMs, warnIfNotInCluster);
+	else if (log.isRecovering) warningTimer = clock.after(recoveredWithinMs, warnIfRecovering);
 
 	if (config.bootstrapExpect !== 0)
 		expectedServers = awaitExpectedServers({

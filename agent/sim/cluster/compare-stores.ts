@@ -5,9 +5,10 @@ import type { World } from "./world.ts";
 /** Checks that all servers have the same keys and sessions. */
 export function checkStoresEqual(
 	world: World & { readonly servers: readonly { readonly store: StateStore | undefined }[] },
+	servers = world.servers,
 ): void {
-	const keyLists = world.servers.map(({ store }) => toCanonicalJson(store && withoutPause(store.kvList("")).value));
-	const sessions = world.servers.map(({ store }) => toCanonicalJson(store?.sessions().value));
+	const keyLists = servers.map(({ store }) => toCanonicalJson(store && withoutPause(store.kvList("")).value));
+	const sessions = servers.map(({ store }) => toCanonicalJson(store?.sessions().value));
 	for (const serialized of [keyLists, sessions])
 		if (new Set(serialized).size > 1)
 			world.invariants.reportViolation("state machines differ after everything was applied");

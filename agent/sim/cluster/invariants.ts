@@ -52,6 +52,12 @@ export class Invariants {
 			this.reportViolation(`state machine safety: ${id} applied a different command at index ${index}`);
 	}
 
+	/** Forgets the elections and entries so far, because a recovery can use their terms and indexes again. */
+	forgetLog(): void {
+		this.#leaders.clear();
+		this.#applied.clear();
+	}
+
 	get appliedCount(): number {
 		return this.#applied.size;
 	}

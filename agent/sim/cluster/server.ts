@@ -185,6 +185,13 @@ export class SimulatedServer implements NetworkNode {
 		this.editCommitFile(() => content);
 	}
 
+	/** Writes `peers.json` on a server that is off. */
+	async writePeers(peers: readonly Peer[]): Promise<void> {
+		this.#clock = this.#world.clock;
+		await this.#disk.writeAtomic("raft/peers.json", new TextEncoder().encode(JSON.stringify(peers)));
+		this.#world.trace(`${this.id} gets peers.json`);
+	}
+
 	/** Changes the bytes of the file with the commit index, if it exists. */
 	editCommitFile(change: (bytes: Uint8Array) => Uint8Array): void {
 		if (!this.#disk.paths.includes(commitPath)) return;
