@@ -541,6 +541,23 @@ describe("the log of several servers", () => {
 		for (const id of ["a", "b"]) expect(servers.texts(id)).toEqual(["x", "y"]);
 	});
 
+	it("counts the recoveries in the configuration, which servers that join later get too", async () => {
+		const servers = new Servers();
+		const countOf = (id: string) => servers.logs.get(id)?.cluster().configuration.recoveryCount;
+		await servers.cluster(["a", "b", "c"]);
+		expect(countOf("a")).toBeUndefined();
+
+		await servers.recover(["a"], ["a", "b"]);
+		await servers.recover(["a"], ["a", "b"]);
+		expect(countOf("a")).toBe(1);
+
+		await servers.recover(["a"], ["a"]);
+		await servers.start("d");
+		const leader = await servers.leader();
+		await servers.during(leader.changeConfiguration({ kind: "add-voter", id: "d", address: "d:8300" }));
+		expect([countOf("a"), countOf("d")]).toEqual([2, 2]);
+	});
+
 	it("peers.json may list a server that has lost its data", async () => {
 		const servers = new Servers();
 		await servers.during((await servers.cluster(["a", "b", "c"])).propose(bytes("x")));

@@ -8,6 +8,7 @@ import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { readStoredServers, type Server } from "../raft/index.ts";
 import { openDataDir } from "./data-directory.ts";
+import { requireNotGivenUp } from "./given-up.ts";
 import { recoverNodeId } from "./lost-node-id.ts";
 
 const connectMsMax = 3_000;
@@ -24,9 +25,9 @@ export interface RecoveredServer {
  * Makes a server the only member of its cluster at its next start, after all other servers were lost. Its log is backed
  * up first, because it may be the last copy of the data. Returns undefined if it is already the only server.
  *
- * Fails with `SERVER_DATA_MISSING`, with `SERVERS_ALIVE` if another server is reachable (unless `force` is set), or
- * with any error of `readStoredServers` or `openDataDir`. In particular, `openDataDir` fails while the agent is
- * running.
+ * Fails with `SERVER_DATA_MISSING`, with `SERVER_GIVEN_UP`, with `SERVERS_ALIVE` if another server is reachable (unless
+ * `force` is set), or with any error of `readStoredServers` or `openDataDir`. In particular, `openDataDir` fails while
+ * the agent is running.
  */
 export async function recoverServer(
 	config: RuntimeConfig,
@@ -44,6 +45,7 @@ export async function recoverServer(
 	const dataDir = await openDataDir(config.dataDir, config.nodeId, () => recoverNodeId(config, logger), logger);
 
 	try {
+		await requireNotGivenUp(config.dataDir);
 		const servers = await readStoredServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
 		if (servers.length === 0)
 			throw new DiscoError(
@@ -76,7 +78,7 @@ async function requireUnreachable(servers: readonly Server[], network: Pick<Netw
 
 	throw new DiscoError(
 		"SERVERS_ALIVE",
-		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster resumes once a quorum of servers is running. If the server at ${first} has lost its data, or if another program is listening on that address, use -force`,
+		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster resumes once a quorum of servers is running. If the server at ${first} has lost its data, or if another program is listening on that address, use -force, which stops any server that still has its data`,
 	);
 }
 

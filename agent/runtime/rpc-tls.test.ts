@@ -14,6 +14,7 @@ import { nodeClock, nodeNetwork } from "../../lib/node/index.ts";
 import { connectTls as connectOverTls } from "../../lib/tls/index.ts";
 import { type TestPair, testCa } from "../../lib/x509/testing/test-ca.ts";
 import { loadAgentConfig } from "../config/index.ts";
+import { requestRecoveries } from "../rpc/index.ts";
 import { ConnectionStream } from "../rpc/wire/connection-stream.ts";
 import { firstBytes, listenOnServerPort } from "../rpc/wire/first-byte.ts";
 import { methods } from "../rpc/wire/methods.ts";
@@ -34,6 +35,8 @@ const ours = testCa("ours");
 const others = testCa("others");
 const serverPair = ours.issue(["server.dc1.consul", "localhost"]);
 const clientPair = ours.issue(["client.dc1.consul", "localhost"]);
+
+const voterId = "b1a5c3d2-0000-0000-0000-000000000001";
 
 let fileCount = 0;
 function file(text: string): string {
@@ -83,6 +86,7 @@ async function startServer(
 	const raft: string[] = [];
 	const table = [
 		bindHandler(methods.ping, async () => ({})),
+		bindHandler(methods.recoveries, async () => ({ ID: voterId, Count: 1, ListsCaller: false })),
 		bindHandler(methods.leader, async () => "x".repeat(3_000_000)),
 	];
 
@@ -483,4 +487,33 @@ it("a server logs nothing when another agent reads the dates of its certificate"
 	expect(found?.notAfterMs).toBeGreaterThan(Date.now());
 	expect(await Promise.all(admissions)).toHaveLength(1);
 	expect(lines).toEqual([]);
+});
+
+describe("a server of a secure cluster that asks a voter about recoveries", () => {
+	const uris = [`urn:uuid:${voterId}`];
+
+	async function ask({ port }: TestServer) {
+		const config = configOf(serverPair, verifyAll);
+		const identity = { kind: "server" } as NonNullable<typeof config.identity>;
+		const tls = createRpcTls({ ...config, identity }, silentLogger);
+		const connection = await tls.connectAnonymously({ id: voterId, address: `127.0.0.1:${port}` }, 20_000);
+		return requestRecoveries(connection, { callerId: "self", timeoutMs: 20_000 }, nodeClock);
+	}
+
+	it("gets the report although its own certificate is revoked", async () => {
+		const server = await startServer(configOf(ours.issue(["server.dc1.consul"], { uris }), verifyAll));
+		server.tls.setCertificateCheck(() => "its agent was removed from the cluster");
+		expect(await ask(server)).toEqual({ id: voterId, recoveryCount: 1, listsCaller: false });
+	});
+
+	it.each([
+		["another server", ours.issue(["server.dc1.consul"], { uris: [`urn:uuid:${voterId.replace("b1", "c2")}`] })],
+		["a server without an ID", serverPair],
+		["a client agent", ours.issue(["client.dc1.consul"], { uris })],
+		["a server of another CA", others.issue(["server.dc1.consul"], { uris })],
+		["a server without TLS", undefined],
+	])("gets no report from %s at the voter's address", async (_, pair) => {
+		const server = await startServer(configOf(pair, ""));
+		await expect(ask(server)).rejects.toMatchObject({ code: "CONNECTION_REFUSED" });
+	});
 });

@@ -13,8 +13,9 @@ import {
 	type TlsFiles,
 } from "../../lib/tls/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { type AdmittedConnection, firstBytes, nativeProtocols } from "../rpc/index.ts";
-import { bindingBytes, bindingLabel, joinProtocol } from "../security/identity/index.ts";
+import type { Peer } from "../raft/index.ts";
+import { type AdmittedConnection, firstBytes, nativeProtocols, parseAddress } from "../rpc/index.ts";
+import { bindingBytes, bindingLabel, joinProtocol, parseCertifiedNodeId } from "../security/identity/index.ts";
 
 /**
  * The first byte of a TLS handshake record (RFC 8446, 5.1). A connection that begins with it uses "native TLS": it
@@ -43,6 +44,11 @@ export interface RpcTls {
 	 * connections to server ports must use this network. `connect` fails with the same errors as `Network.connect`.
 	 */
 	networkTo(datacenter: string): Network;
+	/**
+	 * Opens a msgpack-rpc connection to one server of this datacenter, for the methods that need no valid certificate. In
+	 * a secure cluster, the peer must have the certificate of the server with this ID. Fails like `Network.connect`.
+	 */
+	connectAnonymously(server: Peer, timeoutMs: number): Promise<Connection>;
 	/** Implements `admit` and `onRefused` of `ServerPortOptions`. */
 	admit(connection: Connection): Promise<AdmittedConnection>;
 	onRefused(from: Address, error: DiscoError): void;
@@ -132,6 +138,30 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 		}
 	}
 
+	async function connectAnonymously({ id, address }: Peer, timeoutMs: number): Promise<Connection> {
+		const { tls, context, datacenter, domain, admitsAgents } = current;
+		const socket = await nodeNetwork.connect(parseAddress(address), { timeoutMs });
+		const requireId = (certificate: X509Certificate | undefined) =>
+			parseCertifiedNodeId(certificate?.subjectAltName) === id ? undefined : `it is not the server with the ID ${id}`;
+
+		try {
+			await socket.write(Uint8Array.of(tls.verifyOutgoing ? firstBytes.tlsWithoutCertificate : firstBytes.rpc));
+			if (!tls.verifyOutgoing) return socket;
+
+			return await connectTls(socket, {
+				context,
+				serverName: tls.verifyServerHostname ? serverName(datacenter, domain) : undefined,
+				checkCertificate: admitsAgents ? requireId : undefined,
+				timeoutMs,
+				halfOpen: false,
+				onSilentEnd: () => new DiscoError("CONNECTION_LOST", `${address} closed the connection`, { retryable: true }),
+			});
+		} catch (error) {
+			void socket.close();
+			throw error;
+		}
+	}
+
 	/**
 	 * Returns the error for a connection that the server closed without replying. That is how a rejected certificate
 	 * appears, because with TLS 1.3 a server checks our certificate only after the handshake has succeeded on our side.
@@ -152,6 +182,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			connect: (to, options) => connect(datacenter, to, options),
 			onChanged: (listener) => void changeListeners.push(listener),
 		}),
+		connectAnonymously,
 		async admit(connection) {
 			const { tls, files } = current;
 			const firstByte = await peekFirstByte(connection);

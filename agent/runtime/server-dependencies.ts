@@ -45,7 +45,7 @@ export interface ServerDependencies {
 	 * Called when this server, as the leader, has queued an action (such as enabling maintenance mode) for its own agent.
 	 */
 	readonly onActions: () => void;
-	/** Called when this agent has to stop, because it cannot read its data. */
+	/** Called when this agent has to stop, because it cannot read its data, or a recovery has given it up. */
 	readonly onUnusable: () => void;
 	/**
 	 * Collects the permissions that tokens use without a matching rule. It is filled only if `observesUses` returns true.

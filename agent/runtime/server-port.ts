@@ -49,6 +49,7 @@ export async function openServerPort(
 					filters: responseFilters,
 					logState: () => engine.log.state(),
 					raftServers: () => engine.raft?.serverIds() ?? [],
+					recoveries: (callerId) => engine.raft?.reportRecoveries(callerId),
 					removedAgents: () => removedIds(engine.store),
 					nowMs: () => clock.nowMs(),
 					explain,

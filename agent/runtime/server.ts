@@ -20,6 +20,7 @@ import { addManagementToken, followCa, followRemovals, initializeClusterState } 
 import { handLeadershipToSigner } from "./credentials/stages/hand-leadership-to-signer.ts";
 import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
+import { recordGivenUp, requireNotGivenUp } from "./given-up.ts";
 import { applyHistoryRules } from "./history-rules.ts";
 import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
 import { isLoneServer, loneServerHost, loneServerText } from "./lone-server.ts";
@@ -75,7 +76,7 @@ export interface RunningServer extends ServerCore {
 
 /**
  * Starts the server components of an agent: loads the state, creates the endpoints and opens the server port. Fails
- * with `LOG_*`, `PEERS_INVALID`, `ADDRESS_IN_USE` or `ADDRESS_NOT_AVAILABLE`.
+ * with `LOG_*`, `PEERS_INVALID`, `SERVER_GIVEN_UP`, `ADDRESS_IN_USE` or `ADDRESS_NOT_AVAILABLE`.
  */
 export async function startServer(deps: ServerDependencies): Promise<RunningServer> {
 	const { config, tokens, clock, activity, metrics, logger, opened } = deps;
@@ -184,6 +185,7 @@ async function startEngine(deps: ServerDependencies, self: Self): Promise<StateE
 	// If the log is stored in the data directory, check that the directory is consistent with the previous run, for
 	// example that the log has not been lost.
 	const logGuard = hasLog ? await requireLog(config.dataDir, { ...config, nodeId }) : undefined;
+	if (hasLog) await requireNotGivenUp(config.dataDir);
 
 	const engine = await openEngine(config, self, {
 		network,
@@ -223,6 +225,16 @@ function openCore(
 		members: () => deps.pool()?.members() ?? [],
 		forceLeave: async (name) => deps.pool()?.forceLeave(name, { prune: false }),
 		endpoints,
+		recovery: {
+			connectAnonymously: deps.rpcTls.connectAnonymously,
+			onGivenUp(by) {
+				// Close the log first, so that this server confirms no more writes.
+				const closed = engine.log.close();
+				const recorded = recordGivenUp(config.dataDir, by, logger.named("agent.server"));
+				// The shutdown waits for the log again, and reports its errors.
+				void Promise.allSettled([closed, recorded]).then(deps.onUnusable);
+			},
+		},
 		clock,
 		activity,
 		network,

@@ -1,3 +1,4 @@
+import type { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { checkServerIdentity, connect, type SecureContext } from "node:tls";
 import type { Connection } from "../env/index.ts";
@@ -9,6 +10,8 @@ export interface ConnectTlsOptions {
 	readonly context: SecureContext;
 	/** The name that the peer's certificate must contain. If it is undefined, any name is accepted. */
 	readonly serverName: string | undefined;
+	/** Returns the reason to reject a certificate that has passed the other checks, or undefined to accept it. */
+	readonly checkCertificate?: ((certificate: X509Certificate | undefined) => string | undefined) | undefined;
 	readonly timeoutMs: number;
 	readonly halfOpen: boolean;
 	/**
@@ -57,6 +60,9 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 				"TLS_REFUSED",
 				explainCertificateError(verifyErrorCode(socket), socket.getPeerX509Certificate()),
 			);
+
+		const refusal = options.checkCertificate?.(socket.getPeerX509Certificate());
+		if (refusal !== undefined) throw new DiscoError("TLS_REFUSED", refusal);
 		return wrapSocket(socket, halfOpen, onSilentEnd);
 	} catch (error) {
 		socket.on("error", () => undefined);

@@ -21,6 +21,7 @@ import { statusServed } from "./families/status.ts";
 import { timelineServed } from "./families/timeline.ts";
 import { txnServed } from "./families/txn.ts";
 import { unsupportedMethods } from "./families/unsupported-methods.ts";
+import type { RecoveryReport } from "./request-recoveries.ts";
 
 export type FireEvent = (datacenter: string, event: EncodedEvent) => Promise<void>;
 
@@ -38,6 +39,8 @@ export interface ServedOptions {
 	readonly logState?: () => LogState;
 	/** Returns the IDs of the servers in this server's Raft configuration. */
 	readonly raftServers?: () => readonly string[];
+	/** Returns this server's report for the server with this ID, or undefined if it has no Raft log. */
+	readonly recoveries?: (callerId: string) => RecoveryReport | undefined;
 	/** Returns the IDs of the agents that this datacenter has removed. Servers in other datacenters request this list. */
 	readonly removedAgents?: () => readonly string[];
 	/** Returns this server's own time, which other agents compare with theirs. */

@@ -18,8 +18,15 @@ export const firstBytes = {
 	grpc: 8,
 } as const;
 
-/** The methods that Consul's client agents may call before they have a certificate. */
-const methodsWithoutCertificate: ReadonlySet<string> = new Set(["AutoEncrypt.Sign", "AutoConfig.InitialConfiguration"]);
+/**
+ * The methods that need no valid certificate. Consul's client agents call the first two before they have one. A server
+ * that a recovery has given up calls the last, although its certificate is revoked.
+ */
+const methodsWithoutCertificate: ReadonlySet<string> = new Set([
+	"AutoEncrypt.Sign",
+	"AutoConfig.InitialConfiguration",
+	"Disco.Recoveries",
+]);
 /** Limits how many bytes an agent without a certificate may send, and how long its connection stays open. */
 const withoutCertificateBytesMax = 64 * 1024;
 const withoutCertificateTimeoutMs = 10_000;
@@ -53,7 +60,7 @@ export interface AdmittedConnection {
 	readonly joinBinding?: Uint8Array;
 	/** Called when the connection has closed. */
 	readonly onEnd?: () => void;
-	/** Whether the peer is a Consul client agent that requests its first certificate. Such a peer may do nothing else. */
+	/** Whether the peer's certificate is not checked. Such a peer may call only `methodsWithoutCertificate`. */
 	readonly isWithoutCertificate?: boolean;
 }
 

@@ -188,6 +188,7 @@ export const methods = {
 	keepKvHistory: method("Disco.KeepKVHistory", structs.keepHistoryRequest, empty),
 	transferLeadership: method("Disco.TransferLeadership", structs.transferRequest, empty),
 	raftServers: method("Disco.RaftServers", empty, list(string)),
+	recoveries: method("Disco.Recoveries", structs.recoveriesRequest, structs.recoveries),
 	removedAgents: method("Disco.RemovedAgents", empty, list(string)),
 	clock: method("Disco.Clock", empty, structs.clock),
 

@@ -350,6 +350,10 @@ export const raftStats = struct({ LastContact: string, LastTerm: u64, LastIndex:
 /** The time of a server, in milliseconds since the Unix epoch. */
 export const clock = struct({ NowMs: u64 });
 
+/** Asks about the recoveries in a server's log. `ID` is the caller's. */
+export const recoveriesRequest = struct({ ID: string });
+export const recoveries = struct({ ID: string, Count: u64, ListsCaller: bool });
+
 /** Requests a leadership transfer. An empty ID selects the most suitable follower. */
 export const transferRequest = struct({ Datacenter: string, ID: string, Token: string });
 

@@ -19,6 +19,9 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
 	};
 }
 
+/** The ID of a server whose log is from before the cluster's recovery. */
+const givenUpId = "99";
+
 /**
  * Sets up admission for a cluster of 10.0.0.1 and 10.0.0.2, with the IDs 1 and 2. Servers without an entry in `ids` run
  * a version that returns only addresses.
@@ -38,6 +41,7 @@ function setUp(
 		fetchPeerIds: async (address: string) => ids[address],
 		fetchAppliedIndex: async () => appliedIndex,
 		lastIndex: () => 100,
+		sharesRecoveries: async ({ id }: { readonly id: string }) => id !== givenUpId,
 		fetchPeers: async (address: string) => {
 			asked.push(address);
 			const response = peers[address];
@@ -52,6 +56,15 @@ function setUp(
 }
 
 describe("whom a cluster takes in", () => {
+	it.each([
+		{ log: "its old log", peers: ["10.0.0.1:8300", "10.0.0.99:8300"], isAdmitted: false },
+		{ log: "an empty log", peers: [], isAdmitted: true },
+	])("a server that a recovery has given up, with $log: $isAdmitted", async ({ peers, isAdmitted }) => {
+		const { checkCandidates, mayJoin } = setUp({ "10.0.0.99:8300": peers });
+		await checkCandidates([member(givenUpId)]);
+		expect(mayJoin(member(givenUpId))).toBe(isAdmitted);
+	});
+
 	it("one without a log, and one that was of this cluster before", async () => {
 		const { checkCandidates, mayJoin, lines } = setUp({
 			"10.0.0.4:8300": [],

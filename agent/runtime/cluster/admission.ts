@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { Server } from "../../raft/index.ts";
+import type { Peer, Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /** How long the result of checking a server is cached. */
@@ -24,6 +24,7 @@ export interface Admission {
  * - A Consul server, which cannot read disco's log.
  * - A server with a different engine, which does not use this log.
  * - A server that an operator has removed from the cluster.
+ * - A server with a log from before a recovery, which may have other entries at the same indexes.
  *
  * Consul itself detects a second cluster by looking for two members with the `bootstrap` tag.
  */
@@ -44,6 +45,8 @@ export function createAdmission(parts: {
 	readonly fetchAppliedIndex: (address: string) => Promise<number | undefined>;
 	/** Returns the index of the last entry in the cluster's log. */
 	readonly lastIndex: () => number;
+	/** Returns whether a server's log includes this cluster's last recovery. Fails if the server does not reply. */
+	readonly sharesRecoveries: (server: Peer) => Promise<boolean>;
 	/** Returns whether `disco cluster remove` removed the server with this ID. The server may still be running. */
 	readonly isRemoved?: (id: string) => boolean;
 	readonly clock: Clock;
@@ -55,6 +58,7 @@ export function createAdmission(parts: {
 		fetchPeerIds,
 		fetchAppliedIndex,
 		lastIndex,
+		sharesRecoveries,
 		isRemoved = () => false,
 		clock,
 		logger,
@@ -79,6 +83,12 @@ export function createAdmission(parts: {
 		try {
 			const peers = await fetchPeers(address);
 			const hasEmptyLog = peers.length === 0;
+			if (!hasEmptyLog && !(await sharesRecoveries({ id, address }))) {
+				results.set(id, { address, mayJoin: false, checkedAtMs });
+				const why = "its data is not from this cluster since its recovery. Start it with an empty data directory";
+				return logRejection(id, name, why);
+			}
+
 			const mayJoin = hasEmptyLog || ((await isFromThisCluster(address, peers)) && !(await isAhead(address)));
 			results.set(id, { address, mayJoin, checkedAtMs });
 			if (!mayJoin)

@@ -14,7 +14,7 @@ import { createEtcdRole } from "./etcd-role.ts";
 import { type LeaderDuties, startLeaderDuties } from "./leader-duties.ts";
 import { createLostServers } from "./lost-servers.ts";
 import type { RaftEngine } from "./raft-engine.ts";
-import { createRaftRole } from "./raft-role.ts";
+import { createRaftRole, type RecoveryDependencies } from "./raft-role.ts";
 import { type ServerMember, serversInDatacenter } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
 import { createStandaloneRole } from "./standalone-role.ts";
@@ -54,6 +54,7 @@ export function openCluster(parts: {
 	readonly forceLeave: (name: string) => Promise<void>;
 	/** Returns the endpoints of this server. Not called before `begin`. */
 	readonly endpoints: () => Endpoints;
+	readonly recovery: RecoveryDependencies;
 	readonly clock: Clock;
 	readonly activity: Activity;
 	readonly network: Network;
@@ -81,7 +82,7 @@ export function openCluster(parts: {
 			writeAutopilot: async (content: AutopilotContent) => void (await write(content, 0)),
 		});
 
-		if (raft !== undefined) return createRaftRole({ ...replicatedDeps(raft), engine: raft });
+		if (raft !== undefined) return createRaftRole({ ...replicatedDeps(raft), ...parts.recovery, engine: raft });
 		if (etcd !== undefined) return createEtcdRole({ ...replicatedDeps(etcd), engine: etcd });
 		return createStandaloneRole({ ...common, nodeName: config.nodeName, managesOwnHealth: config.acl.enabled, log });
 	}

@@ -5,6 +5,7 @@ import type { ClusterConfig } from "../../config/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
 import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import { type Peer, RaftLog, StreamTransport, serveRaftStream, type Timings } from "../../raft/index.ts";
+import type { RecoveryReport } from "../../rpc/index.ts";
 import { StateStore } from "../../state/index.ts";
 
 /** A server's state and the log that it replicates with other servers. */
@@ -27,6 +28,12 @@ export interface RaftEngine {
 	 * so an election needs the current addresses.
 	 */
 	setAddressResolver(resolveAddress: (server: Peer) => string): void;
+	/** Makes vote requests from other servers wait until the promise has resolved. */
+	delayVotes(until: Promise<void>): void;
+	/** Sets the function that is called whenever a Raft call to a server has failed. */
+	onCallFailed(listener: (server: Peer) => void): void;
+	/** Returns this server's report for the server with this ID. Fails unless the log is running. */
+	reportRecoveries(callerId: string): RecoveryReport;
 	/** Returns the IDs of the servers in Raft's configuration. Empty while the log is not running. */
 	serverIds(): readonly string[];
 	/** Closes the connections to other servers. The log has to be closed separately. */
@@ -89,6 +96,8 @@ export function createRaftEngine(parts: {
 	/** The reason that was last logged for each address, so that it is not repeated. */
 	const loggedReasons = new Map<string, string>();
 	let findRejectionReason: (from: Peer) => string | undefined = () => "this server is still starting";
+	let votesAllowed = Promise.resolve();
+	let onCallFailed: (server: Peer) => void = () => undefined;
 
 	const log = new RaftLog<CommandResult>({
 		self,
@@ -97,7 +106,13 @@ export function createRaftEngine(parts: {
 		dir,
 		random,
 		machine: createStateMachine(store),
-		transport,
+		transport: {
+			call(call, state) {
+				const response = transport.call(call, state);
+				response.catch(() => onCallFailed(call.to));
+				return response;
+			},
+		},
 		timings,
 		snapshotAfterEntries,
 		trailingEntries,
@@ -148,6 +163,8 @@ export function createRaftEngine(parts: {
 			return serveRaftStream(connection, {
 				self,
 				handle: async (request, state) => {
+					if (request.kind === "vote") await votesAllowed;
+
 					const { id, address } = request.from;
 					const nowMs = clock.monotonicMs();
 					if (id === admitted.id && nowMs < admitted.untilMs) return log.handle(request, state);
@@ -170,6 +187,16 @@ export function createRaftEngine(parts: {
 		},
 		setAddressResolver: (locate) => {
 			resolveAddress = locate;
+		},
+		delayVotes: (until) => {
+			votesAllowed = until;
+		},
+		onCallFailed: (listener) => {
+			onCallFailed = listener;
+		},
+		reportRecoveries(callerId) {
+			const { servers, recoveryCount = 0 } = log.cluster().configuration;
+			return { id: self.id, recoveryCount, listsCaller: servers.some(({ id }) => id === callerId) };
 		},
 		serverIds: () =>
 			["stopped", "failed"].includes(log.state().role) ? [] : log.cluster().configuration.servers.map(({ id }) => id),

@@ -1,9 +1,9 @@
-import type { Timer } from "../../../lib/env/index.ts";
+import type { Connection, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { autopilotDefaults } from "../../datacenter/index.ts";
 import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Peer, Server } from "../../raft/index.ts";
-import { callServer, isUnknownMethod, methods } from "../../rpc/index.ts";
+import { callServer, isUnknownMethod, methods, requestRecoveries } from "../../rpc/index.ts";
 import { createAdmission } from "./admission.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
@@ -13,6 +13,7 @@ import { countLeaderChanges } from "./leader-changes.ts";
 import { createRaftDuties } from "./raft-duties.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import { createRaftServerPool } from "./raft-server-pool.ts";
+import { createRecoveryGuard, type RecoveryGuard } from "./recovery-guard.ts";
 import type { ServerMember } from "./server-member.ts";
 import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportCopiedServers, serversById } from "./servers-by-id.ts";
@@ -32,7 +33,21 @@ const joinedWithinMs = 10_000;
 /** If a recovery with `peers.json` has no leader after this time, a warning is logged. */
 const recoveredWithinMs = 20_000;
 
-type Dependencies = ReplicatedDependencies<RaftEngine>;
+/**
+ * The timeout for connecting to another server to ask about recoveries, and for its reply. A server that has just
+ * started does not vote for this long if another voter's machine is off.
+ */
+const recoveriesTimeoutMs = 2_000;
+
+/** The dependencies with which a server finds out that a recovery has given it up. */
+export interface RecoveryDependencies {
+	/** See `RpcTls.connectAnonymously`. */
+	readonly connectAnonymously: (server: Peer, timeoutMs: number) => Promise<Connection>;
+	/** Called with the voter that has continued without this server. */
+	readonly onGivenUp: (by: Peer) => void;
+}
+
+type Dependencies = ReplicatedDependencies<RaftEngine> & RecoveryDependencies;
 
 /** The servers as seen by Raft and gossip. */
 interface RaftView {
@@ -81,6 +96,7 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 	const leaderChanges = countLeaderChanges(currentLeaderAndTerm, () => leadership.isLeader(), deps);
 
 	const locator = createServerLocator(members, clock);
+	const guard = openRecoveryGuard(deps, view, locator.locate);
 	let formation: ClusterFormation | undefined;
 	const logForeignServers = reportForeignServers("raft", logger);
 	const logCopiedServers = reportCopiedServers(logger);
@@ -88,7 +104,7 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 	return {
 		leadership,
 		serverPool: pool,
-		duties: createDuties(deps, view, { pool, configured, autopilot }),
+		duties: createDuties(deps, view, { pool, configured, autopilot, guard }),
 		isHealthManaged: () => true,
 		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
 		peerAddresses: () => configuredServers().map(({ address }) => address),
@@ -96,7 +112,10 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 		standsAlone: isOnlyVoter,
 		begin() {
 			engine.setAddressResolver(locator.locate);
-			engine.setCallFilter((peer) => findRejectionReason(deps, view, peer));
+			engine.setCallFilter((peer) => findRejectionReason(deps, view, guard, peer));
+			// Servers that were given up must learn it before they can elect a leader among themselves.
+			engine.delayVotes(guard.askVoters());
+			engine.onCallFailed(({ id }) => guard.askIfVoter(id));
 			formation = formCluster(deps, view);
 		},
 		joinTried: () => formation?.joinTried(),
@@ -105,6 +124,8 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 			logForeignServers(servers());
 			logCopiedServers(servers());
 			formation?.poolChanged();
+			// A non-voter makes no Raft calls, so it has no failed call as a reason to ask.
+			if (formation !== undefined && !log.state().knownLeader) void guard.askVoters();
 		},
 		async stepDown() {
 			if (!leadership.isLeader() || voters().length <= 1) return;
@@ -130,6 +151,27 @@ function createRaftView({ engine: { log }, servers }: Dependencies): RaftView {
 	return { isRunning, configuredServers, members };
 }
 
+function openRecoveryGuard(
+	deps: Dependencies,
+	{ isRunning }: RaftView,
+	locate: (server: Peer) => string,
+): RecoveryGuard {
+	const { self, engine, connectAnonymously, onGivenUp, clock, logger } = deps;
+
+	return createRecoveryGuard({
+		selfId: self.id,
+		configuration: () => (isRunning() ? engine.log.cluster().configuration : { servers: [] }),
+		async fetchReport(server) {
+			const timeoutMs = recoveriesTimeoutMs;
+			const connection = await connectAnonymously({ id: server.id, address: locate(server) }, timeoutMs);
+			return ifSupported(requestRecoveries(connection, { callerId: self.id, timeoutMs }, clock));
+		},
+		onGivenUp,
+		clock,
+		logger,
+	});
+}
+
 function createDuties(
 	deps: Dependencies,
 	{ configuredServers, members }: RaftView,
@@ -137,10 +179,12 @@ function createDuties(
 		pool,
 		configured,
 		autopilot,
+		guard,
 	}: {
 		readonly pool: ReturnType<typeof createRaftServerPool>;
 		readonly configured: AutopilotContent;
 		readonly autopilot: () => AutopilotContent;
+		readonly guard: RecoveryGuard;
 	},
 ) {
 	const { self, clock, logger } = deps;
@@ -154,6 +198,7 @@ function createDuties(
 			clusterServers: configuredServers,
 			...createServerQueries(deps),
 			lastIndex: () => log.state().lastIndex,
+			sharesRecoveries: guard.sharesRecoveries,
 			isRemoved: (id) => store.enrollment.admission(id)?.isRemoved === true,
 			clock,
 			logger,
@@ -178,6 +223,7 @@ function createDuties(
 function findRejectionReason(
 	{ engine: { log }, servers }: Dependencies,
 	{ members }: RaftView,
+	guard: RecoveryGuard,
 	{ id, address }: Peer,
 ): string | undefined {
 	const member = members().get(id);
@@ -185,7 +231,12 @@ function findRejectionReason(
 	const isCopy = member?.address !== address && servers().some((each) => each.id === id && each.address === address);
 	if (member?.status === "alive" && isCopy) return `${member.name} has the same ID, and was in the cluster first`;
 
-	if (member !== undefined) return member.engine === "raft" ? undefined : "it is not a disco server with the same log";
+	if (member !== undefined) {
+		if (member.engine !== "raft") return "it is not a disco server with the same log";
+		return guard.acceptsCallsFrom(member)
+			? undefined
+			: "it has not shown that its data includes this cluster's recovery";
+	}
 
 	// Gossip may not have found the caller yet, so also accept servers that are in the Raft configuration.
 	const isConfigured = log.cluster().configuration.servers.some((server) => server.id === id);

@@ -7,6 +7,7 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 import type { DatacenterLinks, EnrollmentSettings, PoolAgent, WanAddresses } from "../../security/enrollment/index.ts";
 import {
 	askToRenew,
+	parseCertifiedNodeId,
 	readIdentity,
 	signerAccess,
 	unlockSealKey,
@@ -162,7 +163,7 @@ export function createRevocationCheck(store: StateStore): (certificate: X509Cert
 		if (/URI:spiffe:\/\/[^,]*\/svc\//.test(subjectAltName))
 			return "it has the certificate of a service; agents need their own";
 
-		const nodeId = /URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1];
+		const nodeId = parseCertifiedNodeId(subjectAltName);
 		if (isRemoved(nodeId)) return "its agent was removed from the cluster";
 
 		const { revoked = [] } = store.enrollment.get().value ?? {};

@@ -4,6 +4,7 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { sha256 } from "../../../lib/node/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
+import { parseCertifiedNodeId } from "../../security/identity/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import { serversInAllDatacenters } from "../cluster/index.ts";
 
@@ -122,7 +123,7 @@ export async function openRemovedElsewhere(parts: {
 
 	return {
 		findRefusalReason({ subjectAltName = "", issuer }) {
-			const id = /URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1];
+			const id = parseCertifiedNodeId(subjectAltName);
 			const datacenter = /DNS:(?:server|client)\.([^.,]+)\./.exec(subjectAltName)?.[1] ?? "";
 
 			if (isRemoved(datacenter, id)) return `its agent was removed from datacenter ${datacenter}`;

@@ -53,7 +53,7 @@ export {
 	provenAddresses,
 	requestBytesMax,
 } from "./messages.ts";
-export { datacenterEntry, invalidNodeNameMessage, parseDatacenterEntry } from "./names.ts";
+export { datacenterEntry, invalidNodeNameMessage, parseCertifiedNodeId, parseDatacenterEntry } from "./names.ts";
 export { forgetNewAgent, loadOrCreateNewAgent } from "./new-agent.ts";
 export { routesKeyCapability, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
 export { createSealKey, seal, sealFor } from "./seal.ts";

@@ -18,3 +18,8 @@ export function parseDatacenterEntry(node: string): string {
 export function invalidNodeNameMessage(node: string): string {
 	return `the node name "${node}" contains characters other than lowercase letters, digits, - and _; choose a different name with -node`;
 }
+
+/** Returns the node ID in the `subjectAltName` of an agent's certificate, or undefined if it has none. */
+export function parseCertifiedNodeId(subjectAltName = ""): string | undefined {
+	return /URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1];
+}

@@ -13,7 +13,11 @@ export interface TestCa extends TestPair {
 	/** Creates a certificate signed by this CA. It is valid for two days, starting `agedDays` days ago (default: now). */
 	issue(
 		names: readonly string[],
-		options?: { readonly usages?: readonly ("server" | "client")[]; readonly agedDays?: number },
+		options?: {
+			readonly usages?: readonly ("server" | "client")[];
+			readonly agedDays?: number;
+			readonly uris?: readonly string[];
+		},
 	): TestPair;
 }
 
@@ -38,7 +42,7 @@ export function testCa(name: string, parent?: TestPair): TestCa {
 		cert,
 		key: pem(privateKey),
 		issue(names, options = {}) {
-			const { usages = ["server", "client"] as const, agedDays = 0 } = options;
+			const { usages = ["server", "client"] as const, agedDays = 0, uris = [] } = options;
 			const keyPair = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 
 			const issued = createCertificate(
@@ -50,6 +54,7 @@ export function testCa(name: string, parent?: TestPair): TestCa {
 					nowMs: Date.now() - agedDays * dayMs,
 					dnsNames: names,
 					ipAddresses: ["127.0.0.1"],
+					uris,
 					usages,
 				},
 				privateKey,

@@ -5,6 +5,7 @@ import type { LogState } from "../../../raft/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";
+import type { RecoveryReport } from "../request-recoveries.ts";
 
 const nonBlockingRead = { isRead: true, waitMs: 0 };
 
@@ -27,11 +28,13 @@ export function statusServed(
 	{
 		logState,
 		raftServers,
+		recoveries,
 		removedAgents,
 		nowMs,
 	}: {
 		readonly logState?: () => LogState;
 		readonly raftServers?: () => readonly string[];
+		readonly recoveries?: (callerId: string) => RecoveryReport | undefined;
 		readonly removedAgents?: () => readonly string[];
 		readonly nowMs?: () => number;
 	},
@@ -46,6 +49,11 @@ export function statusServed(
 		}),
 		bindHandler(methods.peers, async ({ Datacenter }) => status.peers(Datacenter)),
 		bindHandler(methods.raftServers, async () => raftServers?.() ?? []),
+		bindHandler(methods.recoveries, async ({ ID }) => {
+			const report = recoveries?.(ID);
+			if (report === undefined) throw new DiscoError("LOG_CLOSED", "this server has no Raft log");
+			return { ID: report.id, Count: report.recoveryCount, ListsCaller: report.listsCaller };
+		}),
 		bindHandler(methods.removedAgents, async () => removedAgents?.() ?? []),
 		bindHandler(methods.clock, async () => {
 			if (nowMs === undefined) throw new DiscoError("CLOCK_MISSING", "this server does not report its time");
