@@ -284,7 +284,7 @@ function trustedMs(seconds: number): number {
 }
 
 /** Returns a random lease ID that is small enough for a double to represent exactly. */
-function randomLeaseId(random: Random): number {
+export function randomLeaseId(random: Random): number {
 	const bytes = random.bytes(6);
 	return 1 + bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 }

@@ -20,7 +20,8 @@ import type { EtcdClient } from "./client/index.ts";
 import { Election, successorHeadStartMs, type Term } from "./election.ts";
 import { Follower } from "./follower.ts";
 import { createLogKeys, type LeaderRecord, type LogKeys } from "./layout.ts";
-import { prepareLog } from "./prepare-log.ts";
+import { createSurvivorAnnouncer } from "./missing-log.ts";
+import { type KnownLog, prepareLog } from "./prepare-log.ts";
 import { Replica } from "./replica.ts";
 import { encodeRestore } from "./restore-entry.ts";
 import { Snapshots } from "./snapshots.ts";
@@ -39,6 +40,8 @@ export interface EtcdLogOptions<Result> {
 	/** The prefix of all keys. Ends with a slash. */
 	readonly prefix: string;
 	readonly datacenter: string;
+	/** If set, the server starts only with this log, and creates none. */
+	readonly knownLog?: KnownLog | undefined;
 	/** The TTL of the leader's lease. Another server can take over this long after the leader fails. */
 	readonly leaseMs: number;
 	/** Number of entries after which a snapshot is taken (default 16,384). */
@@ -94,6 +97,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	readonly #snapshots: Snapshots;
 	readonly #space: SpaceMonitor;
 	#lifecycle: "new" | "running" | "stopped" | "failed" = "new";
+	#logId = "";
 	#failure: DiscoError | undefined;
 	/** The current term, once this server has applied all earlier entries and called `onLeading(true)`. */
 	#establishedTerm: Term | undefined;
@@ -106,7 +110,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		const { client, clock, logger } = options;
 		this.#options = options;
 		this.#keys = createLogKeys(options.prefix);
-		const shared = { ...options, keys: this.#keys };
+		const shared = { ...options, keys: this.#keys, logId: () => this.#logId };
 
 		this.#replica = new Replica<Result>({
 			...shared,
@@ -144,6 +148,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 				if (id !== options.self.id) this.#election.delayNextAttempt(successorHeadStartMs);
 			},
 			onOutdated: () => this.#stepDown(),
+			onLogMissing: createSurvivorAnnouncer(shared),
 		});
 
 		this.#snapshots = new Snapshots({
@@ -162,12 +167,13 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 
 		while (this.#closing === undefined) {
 			try {
-				await prepareLog(this.#options, this.#keys);
+				this.#logId = await prepareLog(this.#options, this.#keys);
 				await this.#replica.catchUp();
 				break;
 			} catch (error) {
 				if (!(error instanceof DiscoError && error.retryable)) throw error;
-				logger.warn("waiting for etcd; this server will start once etcd responds", { error: error.message });
+				const awaited = error.code === "LOG_MISSING" ? "the log is back" : "etcd responds";
+				logger.warn(`waiting for etcd; this server will start once ${awaited}`, { error: error.message });
 				await backoff.wait(clock, this.#shutdown.signal);
 			}
 		}
@@ -206,6 +212,11 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			this.#appender.propose({ type: "restore", data: encodeRestore(entry) }, snapshot.newestIndex),
 		);
 		return index;
+	}
+
+	/** The ID of the log in etcd. It is known once `start` has succeeded, and never changes afterwards. */
+	get logId(): string {
+		return this.#logId;
 	}
 
 	/** The server that holds the lease, as far as this server knows. */

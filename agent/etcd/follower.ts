@@ -6,14 +6,8 @@ import { noLeader } from "../raft/index.ts";
 import { decodeBatch } from "./batch.ts";
 import type { EtcdClient, KeyChange, KeyValue } from "./client/index.ts";
 import type { Term } from "./election.ts";
-import {
-	decodeHead,
-	decodeRecord,
-	type LeaderRecord,
-	type LogKeys,
-	type Position,
-	type SnapshotHead,
-} from "./layout.ts";
+import { decodeRecord, type LeaderRecord, type LogKeys, type Position, type SnapshotHead } from "./layout.ts";
+import { requireHead } from "./missing-log.ts";
 import type { Replica } from "./replica.ts";
 
 /**
@@ -27,6 +21,7 @@ const retryMs = 200;
 interface FollowerOptions {
 	readonly client: EtcdClient;
 	readonly keys: LogKeys;
+	readonly logId: () => string;
 	readonly leaseMs: number;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -47,6 +42,8 @@ interface FollowerOptions {
 	 * wrote.
 	 */
 	readonly onOutdated: () => void;
+	/** Called whenever a poll finds that etcd no longer has this server's log. Must not throw. */
+	readonly onLogMissing: () => Promise<void>;
 }
 
 /**
@@ -139,7 +136,9 @@ export class Follower {
 	 */
 	async verify(term: Term): Promise<void> {
 		const { replica } = this.#options;
-		const { leaderRevision, head } = await this.#poll();
+		const { leaderRevision, head } = await this.#poll().catch((error: unknown) => {
+			throw errorCode(error) === "LOG_MISSING" ? noLeader() : error;
+		});
 		if (leaderRevision !== term.revision) throw noLeader();
 		if (head.index > replica.position.index) await replica.catchUp();
 	}
@@ -176,10 +175,22 @@ export class Follower {
 			}
 		} catch (error) {
 			this.#logError(error);
+			if (errorCode(error) === "LOG_MISSING") this.#onLogMissing();
 			pauseMs = retryMs;
 		}
 
 		this.#runAfter(pauseMs);
+	}
+
+	/** Stops following and leading, because any leader or batch that etcd has now belongs to another log. */
+	#onLogMissing(): void {
+		const { term, onOutdated, onLogMissing } = this.#options;
+		if (this.#isClosed) return;
+
+		this.#stopWatch();
+		this.#leader = undefined;
+		if (term() !== undefined) onOutdated();
+		void onLogMissing();
 	}
 
 	/**
@@ -214,7 +225,7 @@ export class Follower {
 	}
 
 	async #read(): Promise<PollResult> {
-		const { client, keys, clock } = this.#options;
+		const { client, keys, logId, clock } = this.#options;
 		const sentMs = clock.monotonicMs();
 		const changeCount = this.#leaderChangeCount;
 
@@ -224,20 +235,21 @@ export class Follower {
 					{ type: "get", key: keys.leader },
 					{ type: "get", key: keys.head },
 					{ type: "get", key: keys.snapshotHead },
+					{ type: "get", key: keys.format },
 				],
 			});
-			const [[leader] = [], [head] = [], [snapshot] = []] = read;
+			const [[leader] = [], [head] = [], [snapshot] = [], [format] = []] = read;
 
 			this.#updateReachability();
+			const position = requireHead(keys, logId(), { format, head });
 			this.#lastContactAtMs = sentMs;
 			if (changeCount === this.#leaderChangeCount) this.#updateLeader(leader);
 
-			const position = head === undefined ? { index: 0, batch: "" } : decodeHead(head.value);
 			this.#lastIndex = position.index;
 			this.#snapshot = snapshot === undefined ? undefined : decodeRecord<SnapshotHead>(snapshot.value);
 			return { leaderRevision: leader?.createRevision, head: position, revision };
 		} catch (error) {
-			this.#updateReachability(error);
+			if (errorCode(error) !== "LOG_MISSING") this.#updateReachability(error);
 			throw error;
 		}
 	}

@@ -1,5 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Peer } from "../raft/index.ts";
+import type { KeyValue } from "./client/index.ts";
 
 /** Version of the key layout and the batch encoding. */
 export const layoutVersion = 1;
@@ -17,6 +18,8 @@ export interface LogKeys {
 	readonly leader: string;
 	/** Holds the `SnapshotHead` of the newest snapshot. */
 	readonly snapshotHead: string;
+	/** Exists while the log is missing, and a running server still has the state (`missing-log.ts`). */
+	readonly survivor: string;
 	/** Returns the key of the batch that starts at this index. */
 	batch(index: number): string;
 	/** The first key after all batches. */
@@ -38,6 +41,7 @@ export function createLogKeys(prefix: string): LogKeys {
 		head: `${prefix}head`,
 		leader: `${prefix}leader`,
 		snapshotHead: `${prefix}snapshot-head`,
+		survivor: `${prefix}survivor`,
 		batch: (index) => `${prefix}log/${zeroPad(index)}`,
 		batchesEnd: `${prefix}log0`,
 		parts,
@@ -89,6 +93,8 @@ export interface SnapshotHead extends Position {
 export interface Format {
 	readonly layout: number;
 	readonly datacenter: string;
+	/** The log's random ID. Logs that were created by versions up to 0.9.0 have none. */
+	readonly id?: string;
 }
 
 export function encodeRecord(record: LeaderRecord | SnapshotHead | Format): Uint8Array {
@@ -101,8 +107,8 @@ export function decodeRecord<Kind extends LeaderRecord | SnapshotHead | Format>(
 
 function readFormat(value: Uint8Array): Format | undefined {
 	try {
-		const { layout, datacenter } = decodeRecord<Format>(value);
-		return typeof layout === "number" && typeof datacenter === "string" ? { layout, datacenter } : undefined;
+		const format = decodeRecord<Format>(value);
+		return typeof format.layout === "number" && typeof format.datacenter === "string" ? format : undefined;
 	} catch {
 		return undefined;
 	}
@@ -130,6 +136,14 @@ export function checkFormat(value: Uint8Array, { prefix, datacenter }: { prefix:
 			"ENGINE_FOREIGN",
 			`the data under ${prefix} in etcd was written by a newer version of disco (layout ${format.layout}; this version supports layout ${layoutVersion}); install the newer version`,
 		);
+}
+
+/**
+ * Returns the ID of the log that has this `format` key. A log without a random ID is identified by the key's creation
+ * revision, which a backup of etcd preserves.
+ */
+export function readLogId({ value, createRevision }: Pick<KeyValue, "value" | "createRevision">): string {
+	return readFormat(value)?.id ?? `revision-${createRevision}`;
 }
 
 export function toHex(bytes: Uint8Array): string {

@@ -1,8 +1,9 @@
 import { describe, expect, it, vi } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
+import { errorCode } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { bytes, foreignSnapshot, List } from "../raft/testing/shared-tests.ts";
-import { EtcdLog } from "./index.ts";
+import { EtcdLog, type KnownLog } from "./index.ts";
 import { type Latency, MemoryEtcd } from "./testing/memory-etcd.ts";
 
 const lost = Number.POSITIVE_INFINITY;
@@ -13,7 +14,7 @@ function cluster() {
 	const etcd = new MemoryEtcd(clock);
 	const random = fakeRandom(1);
 
-	const server = (id: string) => {
+	const server = (id: string, knownLog?: KnownLog) => {
 		const machine = new List();
 		const journey: { requestMs: number; replyMs: number } = { requestMs: 1, replyMs: 1 };
 		const log = new EtcdLog<number>({
@@ -21,6 +22,7 @@ function cluster() {
 			client: etcd.client((): Latency => ({ ...journey })),
 			prefix: "disco/dc1/",
 			datacenter: "dc1",
+			knownLog,
 			leaseMs: 2_000,
 			snapshotAfterEntries: 5,
 			trailingEntries: 0,
@@ -47,8 +49,7 @@ function cluster() {
 }
 
 /** Starts a leader and one follower. */
-async function pair() {
-	const world = cluster();
+async function pair(world = cluster()) {
 	const [first, second] = [world.server("s1"), world.server("s2")];
 	void first.log.start();
 	await world.clock.advanceAsync(1_500);
@@ -206,29 +207,122 @@ describe("a log that lacks a batch", () => {
 });
 
 describe("a log that was deleted from etcd", () => {
-	it("has no leader until a server is started again, which begins an empty one", async () => {
-		const { clock, etcd, server, first, second } = await pair();
-		first.propose("a");
-		await clock.advanceAsync(100);
-		await Promise.all([
-			etcd.client().transact({ success: [{ type: "delete", key: "disco/dc1/", rangeEnd: "disco/dc10" }] }),
-			clock.advanceAsync(10_000),
-		]);
+	const put = (key: string, value: Uint8Array) => ({ type: "put", key: `disco/dc1/${key}`, value }) as const;
+	const deleteAll = { type: "delete", key: "disco/dc1/", rangeEnd: "disco/dc10" } as const;
+	/** Creates a log as versions up to 0.9.0 do. */
+	const createWithoutId = [
+		put("format", bytes('{"layout":1,"datacenter":"dc1"}')),
+		put("head", bytes("1 0000000000000000")),
+	];
 
-		for (const { log } of [first, second]) {
-			expect(log.state()).toMatchObject({ role: "follower", knownLeader: false });
-			expect(log.leader()).toBeUndefined();
-		}
+	/** Starts two servers that have the entry `a`, in a log with or without an ID. */
+	async function pairWithEntry(hasId = true) {
+		const world = cluster();
+		if (!hasId) world.etcd.transact({ success: createWithoutId });
+		const started = await pair(world);
+		started.first.propose("a");
+		await world.clock.advanceAsync(100);
+
+		const { first, second } = started;
+		const expectKeptWithoutLeader = () => {
+			for (const { log, machine } of [first, second]) {
+				expect(log.state()).toMatchObject({ role: "follower", knownLeader: false });
+				expect(machine.items).toEqual(["a"]);
+			}
+		};
+		return { ...started, expectKeptWithoutLeader };
+	}
+
+	it("is not replaced while a server with the state runs, and a fresh start works after that", async () => {
+		const { clock, etcd, server, first, second, expectKeptWithoutLeader } = await pairWithEntry();
+		etcd.transact({ success: [deleteAll] });
+		await clock.advanceAsync(1_500);
 
 		const third = server("s3");
 		void third.log.start();
-		await clock.advanceAsync(5_000);
+		await clock.advanceAsync(20_000);
+		expectKeptWithoutLeader();
+		expect(third.log.state().role).toBe("stopped");
 
-		const leader = [first, second, third].find(({ log }) => log.state().role === "leader");
-		const outcome = leader?.propose("b");
-		await clock.advanceAsync(1_500);
-		expect(outcome?.()).toBe(2);
-		expect([first, second, third].map(({ machine }) => machine.items)).toEqual([["b"], ["b"], ["b"]]);
+		for (const { log } of [first, second]) void log.close();
+		await clock.advanceAsync(10_000);
+		third.propose("b");
+		await clock.advanceAsync(100);
+		expect(third.machine.items).toEqual(["b"]);
+	});
+
+	it.each([
+		{ creator: "this version", hasId: true },
+		{ creator: "this version", hasId: false },
+		{ creator: "0.9.0", hasId: true },
+		{ creator: "0.9.0", hasId: false },
+	])(
+		"stays in the running servers if $creator has been faster (old log has an ID: $hasId)",
+		async ({ creator, hasId }) => {
+			const { clock, etcd, server, first, second, expectKeptWithoutLeader } = await pairWithEntry(hasId);
+			const restoreBackup = etcd.backup();
+			for (const { journey } of [first, second]) journey.requestMs = lost;
+			etcd.transact({ success: [deleteAll] });
+			if (creator === "0.9.0") etcd.transact({ success: createWithoutId });
+
+			const third = server("s3");
+			void third.log.start();
+			await clock.advanceAsync(1_500);
+			for (const text of ["x", "y"]) third.propose(text);
+			for (const { journey } of [first, second]) journey.requestMs = 1;
+			await clock.advanceAsync(10_000);
+			expectKeptWithoutLeader();
+			expect(third.machine.items).toEqual(["x", "y"]);
+
+			// They do not take over the other log, and continue when theirs is back.
+			void third.log.close();
+			await clock.advanceAsync(10_000);
+			expectKeptWithoutLeader();
+
+			restoreBackup();
+			etcd.damage("disco/dc1/leader");
+			await clock.advanceAsync(5_000);
+			for (const each of [first, second]) each.propose("b");
+			await clock.advanceAsync(1_500);
+			for (const { machine } of [first, second]) expect(machine.items).toEqual(["a", "b"]);
+		},
+	);
+
+	it.each([true, false])(
+		"keeps a restarted server from starting with no log or another one (ID: %s)",
+		async (hasId) => {
+			const { clock, etcd, server, first, second } = await pairWithEntry(hasId);
+			const restart = async () => {
+				const { log, machine } = server("s1", { id: first.log.logId, path: "etcd-log" });
+				const outcome = log.start().then(() => machine.items, errorCode);
+				await clock.advanceAsync(100);
+				void log.close();
+				return outcome;
+			};
+
+			for (const { log } of [first, second]) void log.close();
+			expect(await restart()).toEqual(["a"]);
+
+			etcd.transact({ success: [deleteAll] });
+			expect(await restart()).toBe("LOG_MISSING");
+			expect(etcd.keys()).not.toContain("disco/dc1/format");
+
+			etcd.transact({ success: createWithoutId });
+			expect(await restart()).toBe("LOG_MISSING");
+		},
+	);
+
+	it("stays in a server that is behind if only the batches were deleted", async () => {
+		const { clock, etcd, first, second } = await pairWithEntry();
+		etcd.losesEvents = true;
+		second.journey.requestMs = lost;
+		first.propose("b");
+		await clock.advanceAsync(100);
+
+		etcd.transact({ success: [{ type: "delete", key: "disco/dc1/log/", rangeEnd: "disco/dc1/log0" }] });
+		second.journey.requestMs = 1;
+		await clock.advanceAsync(5_000);
+		expect([first.machine.items, second.machine.items]).toEqual([["a", "b"], ["a"]]);
 	});
 });
 

@@ -1,42 +1,86 @@
+import type { Random } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import type { EtcdClient } from "./client/index.ts";
-import { checkFormat, encodeHead, encodeRecord, type LogKeys, layoutVersion } from "./layout.ts";
+import type { EtcdClient, KeyValue } from "./client/index.ts";
+import { checkFormat, encodeHead, encodeRecord, type LogKeys, layoutVersion, readLogId, toHex } from "./layout.ts";
+import { missingLogHelp } from "./missing-log.ts";
 import { emptyLogPosition } from "./replica.ts";
 
 /** Maximum number of attempts for a call that etcd rejects. */
 const attemptsMax = 3;
 
-/**
- * Creates an empty log if none exists under the prefix, and otherwise checks that this server can use it. Fails with
- * `ENGINE_FOREIGN`, `ENGINE_REFUSED`, or one of the client's retryable errors.
- */
-export async function prepareLog(
-	{ client, prefix, datacenter }: { readonly client: EtcdClient; readonly prefix: string; readonly datacenter: string },
-	keys: LogKeys,
-): Promise<void> {
-	const readFormatKey = { type: "get", key: keys.format } as const;
-	const {
-		read: [[format] = []],
-	} = await retryIfRefused(() => client.transact({ success: [readFormatKey] }));
-	if (format !== undefined) return checkFormat(format.value, { prefix, datacenter });
+interface PrepareOptions {
+	readonly client: EtcdClient;
+	readonly prefix: string;
+	readonly datacenter: string;
+	readonly random: Random;
+	readonly knownLog?: KnownLog | undefined;
+}
 
-	// Create the log. If another server has just done so, the comparison fails, and its format is checked instead.
-	const { succeeded, read } = await retryIfRefused(() =>
+/** The log that a server has used before its restart. */
+export interface KnownLog {
+	readonly id: string;
+	/** The file that records the ID, for error messages. */
+	readonly path: string;
+}
+
+/**
+ * Checks that this server can use the log under the prefix, and returns the log's ID. Creates an empty log if none
+ * exists, and nothing shows that one has existed. Fails with `ENGINE_FOREIGN`, `ENGINE_REFUSED`, `LOG_MISSING`, or one
+ * of the client's retryable errors. `LOG_MISSING` is retryable if only another running server is in the way.
+ */
+export async function prepareLog(options: PrepareOptions, keys: LogKeys): Promise<string> {
+	const { client, prefix, knownLog } = options;
+	const {
+		read: [[existing] = []],
+	} = await retryIfRefused(() => client.transact({ success: [{ type: "get", key: keys.format }] }));
+	if (existing === undefined && knownLog !== undefined) throw knownLogMissing(prefix, knownLog, "is gone");
+
+	const format = existing ?? (await createLog(options, keys));
+	checkFormat(format.value, options);
+
+	const id = readLogId(format);
+	if (knownLog !== undefined && id !== knownLog.id)
+		throw knownLogMissing(prefix, knownLog, "was replaced by another one");
+	return id;
+}
+
+/** Creates an empty log, unless another server has just done so. Returns the `format` key. */
+async function createLog({ client, prefix, datacenter, random }: PrepareOptions, keys: LogKeys): Promise<KeyValue> {
+	const record = encodeRecord({ layout: layoutVersion, datacenter, id: toHex(random.bytes(8)) });
+	await retryIfRefused(() =>
 		client.transact({
-			compare: [
-				{ key: keys.format, createRevision: 0 },
-				{ key: keys.head, createRevision: 0 },
-			],
+			compare: [keys.format, keys.head, keys.survivor].map((key) => ({ key, createRevision: 0 })),
 			success: [
-				{ type: "put", key: keys.format, value: encodeRecord({ layout: layoutVersion, datacenter }) },
+				{ type: "put", key: keys.format, value: record },
 				{ type: "put", key: keys.head, value: encodeHead(emptyLogPosition) },
 			],
-			failure: [readFormatKey],
 		}),
 	);
 
-	const existingFormat = read[0]?.[0];
-	if (!succeeded && existingFormat !== undefined) checkFormat(existingFormat.value, { prefix, datacenter });
+	const {
+		read: [[format] = [], [head] = []],
+	} = await retryIfRefused(() =>
+		client.transact({ success: [keys.format, keys.head].map((key) => ({ type: "get", key })) }),
+	);
+	if (format !== undefined) return format;
+
+	if (head !== undefined)
+		throw new DiscoError(
+			"LOG_MISSING",
+			`the key ${keys.format} was deleted from etcd; restore a backup of etcd, or ${missingLogHelp}`,
+		);
+	throw new DiscoError(
+		"LOG_MISSING",
+		`the log under ${prefix} in etcd is gone, but another running server still has the state, so this server does not begin an empty one; ${missingLogHelp}`,
+		{ retryable: true },
+	);
+}
+
+function knownLogMissing(prefix: string, { path }: KnownLog, fate: string): DiscoError {
+	return new DiscoError(
+		"LOG_MISSING",
+		`the log that this server has used under ${prefix} in etcd ${fate}. Keep the other servers running, because they may have the only copy of the state; ${missingLogHelp}. To give up the previous state, remove ${path}`,
+	);
 }
 
 /**

@@ -4,7 +4,8 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Committed, StateMachine } from "../raft/index.ts";
 import { type Batch, decodeBatch } from "./batch.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { decodeHead, decodeRecord, type LogKeys, type Position, type SnapshotHead } from "./layout.ts";
+import { decodeRecord, type LogKeys, type Position, type SnapshotHead } from "./layout.ts";
+import { requireHead } from "./missing-log.ts";
 import { decodeRestore } from "./restore-entry.ts";
 import { readParts } from "./snapshot-parts.ts";
 
@@ -26,6 +27,7 @@ export type Outcomes<Result> = readonly (Committed<Result> | DiscoError)[];
 interface ReplicaOptions<Result> {
 	readonly client: EtcdClient;
 	readonly keys: LogKeys;
+	readonly logId: () => string;
 	readonly machine: StateMachine<Result>;
 	readonly clock: Clock;
 	/** Called after each batch that was applied. */
@@ -102,36 +104,56 @@ export class Replica<Result> {
 		});
 	}
 
-	#isNext({ firstIndex, previous }: Batch): boolean {
-		return firstIndex === this.#position.index + 1 && previous === this.#position.batch;
+	#isNext({ firstIndex, previous }: Batch, position = this.#position): boolean {
+		return firstIndex === position.index + 1 && previous === position.batch;
+	}
+
+	/** Reads the end of the log, and the first few batches after a position. */
+	async #readBatchesAfter({ index }: Position): Promise<{ readonly head: Position; readonly next: readonly Batch[] }> {
+		const { client, keys, logId } = this.#options;
+		const batchRange = { key: keys.batch(index + 1), rangeEnd: keys.batchesEnd, limit: batchesPerCall };
+
+		const {
+			read: [[head] = [], batches = [], [format] = []],
+		} = await client.transact(
+			{
+				success: [
+					{ type: "get", key: keys.head },
+					{ type: "get", ...batchRange },
+					{ type: "get", key: keys.format },
+				],
+			},
+			{ timeoutMs: readTimeoutMs },
+		);
+
+		return {
+			head: requireHead(keys, logId(), { format, head }),
+			next: batches.map(({ key, value }) => decodeBatch(key, value)),
+		};
+	}
+
+	/** Fails with `LOG_CORRUPT` unless etcd has all batches from this position to the end of the log. */
+	async #requireBatchesAfter(start: Position): Promise<void> {
+		for (let position = start; ; ) {
+			const { head, next } = await this.#readBatchesAfter(position);
+			if (isSamePosition(head, position)) return;
+			if (next.length === 0) throw logIncomplete(position);
+
+			for (const batch of next) {
+				if (!this.#isNext(batch, position)) throw logIncomplete(position);
+				position = { index: batch.lastIndex, batch: batch.id };
+			}
+		}
 	}
 
 	/**
 	 * Reads and applies the next few batches. Returns true if there were none, which means that the state is up to date.
 	 */
 	async #applyNextBatches(): Promise<boolean> {
-		const { client, keys, clock } = this.#options;
-		const { index, batch: id } = this.#position;
-		const batchRange = { key: keys.batch(index + 1), rangeEnd: keys.batchesEnd, limit: batchesPerCall };
+		const { clock } = this.#options;
+		const { head, next } = await this.#readBatchesAfter(this.#position);
+		if (isSamePosition(head, this.#position)) return true;
 
-		const {
-			read: [[headKey] = [], batches = []],
-		} = await client.transact(
-			{
-				success: [
-					{ type: "get", key: keys.head },
-					{ type: "get", ...batchRange },
-				],
-			},
-			{ timeoutMs: readTimeoutMs },
-		);
-
-		if (headKey === undefined)
-			throw new DiscoError("LOG_MISSING", `the key ${keys.head} was deleted from etcd; restore a backup of etcd`);
-		const head = decodeHead(headKey.value);
-		if (head.index === index && head.batch === id) return true;
-
-		const next = batches.map(({ key, value }) => decodeBatch(key, value));
 		const continuesHere = next[0] !== undefined && this.#isNext(next[0]);
 		if (!continuesHere) {
 			await this.#reload();
@@ -152,15 +174,18 @@ export class Replica<Result> {
 	 * Replaces the state with the newest snapshot in etcd, because the log does not continue from this server's position.
 	 */
 	async #reload(): Promise<void> {
-		const { client, keys, onReload } = this.#options;
+		const { client, keys, logId, onReload } = this.#options;
 		const previous = this.#position;
 		const { read, revision } = await client.transact({
 			success: [
 				{ type: "get", key: keys.snapshotHead },
 				{ type: "get", key: this.#lastKey ?? keys.head },
+				{ type: "get", key: keys.format },
+				{ type: "get", key: keys.head },
 			],
 		});
-		const [[snapshotKey] = [], [lastBatchKey] = []] = read;
+		const [[snapshotKey] = [], [lastBatchKey] = [], [format] = [], [head] = []] = read;
+		requireHead(keys, logId(), { format, head });
 
 		const snapshot = snapshotKey === undefined ? undefined : decodeRecord<SnapshotHead>(snapshotKey.value);
 		const { index, batch } = snapshot ?? emptyLogPosition;
@@ -172,13 +197,12 @@ export class Replica<Result> {
 			lastBatchKey !== undefined &&
 			decodeBatch(lastBatchKey.key, lastBatchKey.value).id === previous.batch;
 		const isSnapshotCurrent = index === previous.index && batch === previous.batch;
-		if (isSnapshotCurrent || (hasOurLastBatch && index <= previous.index))
-			throw new DiscoError(
-				"LOG_CORRUPT",
-				`the log in etcd is incomplete: no batch follows entry ${previous.index}; restore a backup of etcd`,
-			);
+		const isOlder = index <= previous.index;
+		if (isSnapshotCurrent || (hasOurLastBatch && isOlder)) throw logIncomplete(previous);
+		// A restored backup has a complete log. If keys were deleted instead, this server's state is the better copy.
+		if (isOlder) await this.#requireBatchesAfter({ index, batch });
 
-		onReload(previous, index <= previous.index);
+		onReload(previous, isOlder);
 		const restoreError = await this.#restore(
 			snapshot === undefined ? this.#emptySnapshot : readParts({ client, keys }, snapshot, revision),
 		);
@@ -265,4 +289,15 @@ export class Replica<Result> {
 			throw error;
 		}
 	}
+}
+
+function isSamePosition(a: Position, b: Position): boolean {
+	return a.index === b.index && a.batch === b.batch;
+}
+
+function logIncomplete({ index }: Position): DiscoError {
+	return new DiscoError(
+		"LOG_CORRUPT",
+		`the log in etcd is incomplete: no batch follows entry ${index}; restore a backup of etcd`,
+	);
 }

@@ -14,6 +14,7 @@ const checkIntervalMs = 5_000;
 const cachedFiles = [
 	"node-id",
 	"raft-id",
+	"etcd-log",
 	"acl-tokens.json",
 	"cluster/identity.json",
 	"serf/local.keyring",

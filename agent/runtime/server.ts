@@ -22,6 +22,7 @@ import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
 import { recordGivenUp, requireNotGivenUp } from "./given-up.ts";
 import { applyHistoryRules } from "./history-rules.ts";
+import { recordKnownLog } from "./known-etcd-log.ts";
 import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
 import { isLoneServer, loneServerHost, loneServerText } from "./lone-server.ts";
 import { requireLog } from "./lost-log.ts";
@@ -203,6 +204,7 @@ async function startEngine(deps: ServerDependencies, self: Self): Promise<StateE
 	if (engine.etcd !== undefined) void deps.stopping?.then(() => (isStarting ? log.close() : undefined));
 	await log.start();
 	await logGuard?.recordLogCreated();
+	if (engine.etcd !== undefined) await recordKnownLog(config, engine.etcd.log.logId);
 	isStarting = false;
 	return engine;
 }

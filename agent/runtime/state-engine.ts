@@ -13,6 +13,7 @@ import { StateStore } from "../state/index.ts";
 import { logBudgetBytes } from "./capacity/budget.ts";
 import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
 import { createEtcdEngine, createRaftEngine, type EtcdEngine, type RaftEngine } from "./cluster/index.ts";
+import { readKnownLog } from "./known-etcd-log.ts";
 
 /** A server's state, together with the log through which all changes to it are applied. */
 export interface StateEngine {
@@ -50,7 +51,8 @@ export async function openEngine(
 	if (config.engine !== undefined) {
 		const { engine, cluster, datacenter } = config;
 		checkUnusedRaftState(config, logger);
-		const etcd = await createEtcdEngine({ ...common, config: engine, cluster, datacenter });
+		const knownLog = await readKnownLog(config);
+		const etcd = await createEtcdEngine({ ...common, config: engine, cluster, datacenter, knownLog });
 		return { store: etcd.store, log: etcd.log, leadership: etcd.leadership, etcd };
 	}
 

@@ -5,7 +5,7 @@ import { readTextFileSync } from "../../../lib/node/index.ts";
 import { clientCaCerts, readTlsFiles } from "../../../lib/tls/index.ts";
 import type { ClusterConfig, EtcdEngineConfig } from "../../config/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
-import type { EtcdClientOptions, EtcdLog } from "../../etcd/index.ts";
+import type { EtcdClientOptions, EtcdLog, KnownLog } from "../../etcd/index.ts";
 import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import type { Peer } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
@@ -25,6 +25,7 @@ export async function createEtcdEngine(parts: {
 	readonly config: EtcdEngineConfig;
 	readonly cluster: Pick<ClusterConfig, "snapshotAfterEntries">;
 	readonly datacenter: string;
+	readonly knownLog?: KnownLog | undefined;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
@@ -53,6 +54,7 @@ export async function createEtcdEngine(parts: {
 		self,
 		prefix,
 		datacenter,
+		knownLog: parts.knownLog,
 		leaseMs,
 		clock,
 		random,
