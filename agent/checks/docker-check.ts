@@ -1,5 +1,6 @@
 import type Docker from "dockerode";
 import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
+import { untilAborted } from "../../lib/async/until-aborted.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { createExecOutputDecoder } from "./docker-output.ts";
@@ -23,9 +24,11 @@ export const dockerCheck: Probe = async (plan, signal) => {
 	try {
 		const engine = await createDockerClient();
 		const container = engine.getContainer(containerId);
-		return plan.args === undefined
-			? await readContainerHealth(container, timeoutSignal)
-			: await runInContainer(plan, plan.args, engine, container, timeoutSignal);
+		const outcome =
+			plan.args === undefined
+				? readContainerHealth(container, timeoutSignal)
+				: runInContainer(plan, plan.args, engine, container, timeoutSignal);
+		return await untilAborted(outcome, timeoutSignal);
 	} catch (error) {
 		if (timeoutSignal.aborted) return critical(`Timed out (${formatDuration(timeoutMs)}) running check`);
 		const { statusCode } = error as { readonly statusCode?: number };

@@ -1,4 +1,5 @@
 import type Dockerode from "dockerode";
+import { untilAborted } from "../../lib/async/until-aborted.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DockerAddress } from "./address.ts";
@@ -29,26 +30,25 @@ export async function connectDocker(
 	{ logger, callMs = callMsMax }: { readonly logger: Logger; readonly callMs?: number },
 ): Promise<Docker> {
 	const docker = await createDockerClient(address);
-	const timeoutOptions = () => ({ abortSignal: AbortSignal.timeout(callMs) });
 	let pendingPing: Promise<boolean> | undefined;
 
-	const call = async <T>(request: () => Promise<T>): Promise<T> => {
+	const translateErrors = async <T>(request: () => Promise<T>): Promise<T> => {
 		try {
 			return await request();
 		} catch (error) {
 			throw toDockerError(error, address, callMs);
 		}
 	};
+	const call = <T>(request: Request<T>) => translateErrors(() => withTimeout(callMs, request));
 
 	return {
 		address: address.text,
 		ping: async () => {
-			await call(() => docker.ping(timeoutOptions()));
+			await call((options) => docker.ping(options));
 		},
 		isResponding() {
 			// Concurrent callers share one ping.
-			pendingPing ??= docker
-				.ping({ abortSignal: AbortSignal.timeout(pingMsMax) })
+			pendingPing ??= withTimeout(pingMsMax, (options) => docker.ping(options))
 				.then(
 					() => true,
 					() => false,
@@ -59,27 +59,27 @@ export async function connectDocker(
 			return pendingPing;
 		},
 		list: ({ ended }) =>
-			call(async () => (await docker.listContainers({ all: ended, ...timeoutOptions() })).map(parseListing)),
+			call(async (options) => (await docker.listContainers({ all: ended, ...options })).map(parseListing)),
 		inspect: (containerId) =>
-			call(async (): Promise<unknown> => {
+			call(async (options): Promise<unknown> => {
 				try {
-					return await docker.getContainer(containerId).inspect(timeoutOptions());
+					return await docker.getContainer(containerId).inspect(options);
 				} catch (error) {
 					if (httpStatus(error) === 404) return undefined;
 					throw error;
 				}
 			}),
 		connect: (network, containerId, aliases) =>
-			call(async () => {
-				const options = { Container: containerId, EndpointConfig: { Aliases: [...aliases] }, ...timeoutOptions() };
-				await docker.getNetwork(network).connect(options);
+			call(async (options) => {
+				const connection = { Container: containerId, EndpointConfig: { Aliases: [...aliases] }, ...options };
+				await docker.getNetwork(network).connect(connection);
 			}),
 		disconnect: (network, containerId) =>
-			call(async () => {
-				await docker.getNetwork(network).disconnect({ Container: containerId, ...timeoutOptions() });
+			call(async (options) => {
+				await docker.getNetwork(network).disconnect({ Container: containerId, ...options });
 			}),
 		follow: ({ signal, onOpen, onEvent }) =>
-			call(async () => {
+			translateErrors(async () => {
 				// The timeout covers only the opening of the stream. An engine sends the response headers immediately, even if
 				// there are no events, and the stream may then stay silent for any length of time.
 				const openTimeout = new AbortController();
@@ -91,7 +91,7 @@ export async function connectDocker(
 						filters: eventFilters,
 						abortSignal: AbortSignal.any([signal, openTimeout.signal]),
 					};
-					const stream = await docker.getEvents(options);
+					const stream = await untilAborted(docker.getEvents(options), openTimeout.signal);
 					clearTimeout(timer);
 
 					onOpen();
@@ -106,6 +106,19 @@ export async function connectDocker(
 				}
 			}),
 	};
+}
+
+type Request<Result> = (options: { readonly abortSignal: AbortSignal }) => Promise<Result>;
+
+/** Sends a request, and ends it after `timeoutMs` even if dockerode does not. */
+async function withTimeout<Result>(timeoutMs: number, request: Request<Result>): Promise<Result> {
+	const timeout = new AbortController();
+	const timer = setTimeout(() => timeout.abort(), timeoutMs).unref();
+	try {
+		return await untilAborted(request({ abortSignal: timeout.signal }), timeout.signal);
+	} finally {
+		clearTimeout(timer);
+	}
 }
 
 async function* readLines(stream: NodeJS.ReadableStream): AsyncGenerator<string> {
