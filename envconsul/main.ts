@@ -1,6 +1,9 @@
 import { becomeReaper } from "../lib/process/process-one.ts";
 import { runProgram } from "./program.ts";
 
+// The reader of the log may exit, or its disk may be full. Nothing can be reported then, and the work must continue.
+process.stderr.on("error", () => {});
+
 // As process 1 of a container, run under a shell that reaps zombies. In a terminal, Ctrl-C reaches disco-env directly,
 // so the shell must not forward SIGINT as well: a second SIGINT would kill the command.
 becomeReaper("disco-env", { forwardsInterrupt: false });

@@ -9,6 +9,7 @@ import { forwardedSignals } from "../lib/process/forwarded-signals.ts";
 import { zombieWarning } from "../lib/process/process-one.ts";
 import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
+import { oneLine } from "../lib/text/index.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { buildConfig, type Config, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
@@ -207,5 +208,5 @@ function writePidFile(path: string | undefined): () => void {
 }
 
 function printError(message: string): void {
-	process.stderr.write(`disco-env: ${message.replaceAll("\n", " ")}\n`);
+	process.stderr.write(`disco-env: ${oneLine(message.replaceAll("\n", " "))}\n`);
 }

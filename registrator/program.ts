@@ -4,6 +4,7 @@ import { errorCode, errorMessage } from "../lib/errors.ts";
 import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { startTelemetry } from "../lib/telemetry/start.ts";
+import { oneLine } from "../lib/text/index.ts";
 import { version } from "../lib/version.ts";
 import { createDryRunBackend } from "./backends/dry-run.ts";
 import { openBackend } from "./backends/open.ts";
@@ -266,7 +267,7 @@ async function runAllOnce(syncs: readonly SyncOptions[], signal: AbortSignal): P
 async function printDifferences(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<number> {
 	const results = await Promise.all(syncs.map((sync) => computeDifference(sync, signal)));
 	const lines = results.flatMap((each) => each.lines);
-	process.stdout.write(lines.map((line) => `${line}\n`).join(""));
+	process.stdout.write(lines.map((line) => `${oneLine(line)}\n`).join(""));
 
 	// The list is incomplete if Docker did not return enough information about a container.
 	if (results.some(({ undecided }) => undecided > 0)) return 1;

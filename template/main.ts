@@ -2,6 +2,9 @@ import { balancerPlugin } from "../balancer/plugin.ts";
 import { becomeReaper } from "../lib/process/process-one.ts";
 import { runProgram } from "./program/program.ts";
 
+// The reader of the log may exit, or its disk may be full. Nothing can be reported then, and the work must continue.
+process.stderr.on("error", () => {});
+
 // As PID 1 of a container, the program needs a parent that reaps orphaned processes. This applies only when the first
 // argument is a flag, because subcommands such as `balancer` leave no orphans. The reaper may forward a SIGINT that the
 // terminal has already delivered, which is harmless because a second SIGINT does not speed up shutdown.

@@ -1,4 +1,4 @@
-import { oneLine } from "../../lib/api/verdict/one-line.ts";
+import { oneLine } from "../../lib/text/index.ts";
 import { wrapText } from "./wrap.ts";
 
 /** Formats rows as a text table. Columns are separated by two spaces, and lines have no trailing spaces. */

@@ -52,3 +52,21 @@ it("writes objects that Elasticsearch and Loki read without rules", () => {
 		labels: { count: "2", isLast: "true" },
 	});
 });
+
+it("keeps foreign text on one line, and out of the terminal's control", () => {
+	const { lines, logger } = logOf();
+	logger.info("a\x1b[2J\r\nb", { name: "\x1b[31m" });
+	expect(lines[0]).toContain("a\\x1b[2J\\r\\nb: name=\\x1b[31m\n");
+});
+
+it("continues after a line could not be written", () => {
+	const lines: string[] = [];
+	const write = (line: string) => {
+		if (line.includes("lost")) throw new Error("no space left on device");
+		lines.push(line);
+	};
+	const logger = createLogger({ level: "info", clock: new FakeClock(), write });
+	logger.info("lost");
+	logger.info("kept");
+	expect(lines).toEqual([expect.stringContaining("kept")]);
+});

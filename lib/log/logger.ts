@@ -1,5 +1,6 @@
 import type { Clock } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
+import { oneLine } from "../text/invisible.ts";
 
 export const logLevels = ["trace", "debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
@@ -93,6 +94,15 @@ export function createLogger(options: {
 	let levels = { level: options.level, moduleLevels: options.moduleLevels ?? noLevels };
 	const taps = new Set<LineOptions & { readonly write: (line: string) => void }>();
 
+	const writeOrDrop = (line: string) => {
+		try {
+			options.write(line);
+		} catch {
+			// A closed terminal or a full disk must not fail the work that is being logged, and there is no other place to
+			// report it.
+		}
+	};
+
 	const isTapped = (rank: number) => {
 		for (const tap of taps) if (rank >= logLevels.indexOf(tap.level)) return true;
 		return false;
@@ -117,7 +127,7 @@ export function createLogger(options: {
 
 			const time = new Date(options.clock.nowMs()).toISOString();
 			const formatLine = (format: LogFormat) => formatters[format](time, level, module, message, fields);
-			if (isEnabled) options.write(formatLine(options.format ?? "text"));
+			if (isEnabled) writeOrDrop(formatLine(options.format ?? "text"));
 			for (const tap of taps)
 				if (rank >= logLevels.indexOf(tap.level)) tap.write(formatLine(tap.json ? "json" : "text"));
 		};
@@ -184,7 +194,7 @@ function formatTextLine(time: string, level: LogLevel, module: string, message: 
 	const text = [module === "" ? message : `${module}: ${message}`, pairs.join(" ")]
 		.filter((part) => part !== "")
 		.join(": ");
-	return `${time} ${label} ${text.replaceAll("\n", "\\n")}\n`;
+	return `${time} ${label} ${oneLine(text)}\n`;
 }
 
 function quoteIfNeeded(value: string): string {

@@ -1,6 +1,6 @@
 import type { Problem } from "../api/index.ts";
 import { describeDuration } from "../api/verdict/duration.ts";
-import { oneLine } from "../api/verdict/one-line.ts";
+import { oneLine } from "../text/index.ts";
 import type { Receiver } from "./receivers.ts";
 
 /** The start or end of a problem. */

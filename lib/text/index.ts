@@ -3,4 +3,4 @@
  */
 export { type DecodeOptions, decodeText, stripByteOrderMark, utf16Order } from "./decode.ts";
 export { trimEndMatching, trimMatching } from "./ends.ts";
-export { quoteShort, quoteText, showInvisible } from "./invisible.ts";
+export { oneLine, quoteShort, quoteText, showInvisible } from "./invisible.ts";

@@ -17,6 +17,14 @@ export function showInvisible(text: string): string {
 	);
 }
 
+/**
+ * Escapes line breaks and control characters, so that foreign text cannot forge a line or control the terminal. Every
+ * program prints such text through this function.
+ */
+export function oneLine(text: string): string {
+	return text.replace(invisiblePattern, escapeCharacter);
+}
+
 /** Returns a value in double quotes, with every invisible character, quote and backslash escaped: `"8080\r"`. */
 export function quoteText(text: string): string {
 	const inside = text.replaceAll("\\", "\\\\").replaceAll('"', '\\"');

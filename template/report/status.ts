@@ -1,5 +1,6 @@
 import type { RouteReport, ToolProblem } from "../../lib/api/index.ts";
 import type { Expiry } from "../../lib/secrets/vault.ts";
+import { oneLine } from "../../lib/text/index.ts";
 import { formatHaproxyStatus, type HaproxyStatus } from "../haproxy/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 import type { Reason } from "./reasons.ts";
@@ -140,7 +141,7 @@ export function formatStatus(status: Status): string {
 
 	if (status.HaproxyProblem !== undefined) lines.push(`problem   ${status.HaproxyProblem}`);
 
-	return `${[...lines, ...formatHaproxyStatus(Haproxy)].join("\n")}\n`;
+	return `${[...lines, ...formatHaproxyStatus(Haproxy)].map(oneLine).join("\n")}\n`;
 }
 
 /** Returns a template's summary line, followed by indented lines for its missing data and its error. */

@@ -1,10 +1,10 @@
 import { balancerCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../../../lib/api/index.ts";
 import { problemsPerCodeMax } from "../../../lib/api/verdict/finding.ts";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
-import { oneLine } from "../../../lib/api/verdict/one-line.ts";
 import { hasLeader, mayHideRoutes } from "../../../lib/api/verdict/unknown-facts.ts";
 import type { Change } from "../../../lib/notify/message.ts";
 import { isDetectedFromTraffic, isRoutineOrder } from "../../../lib/routes/incidents.ts";
+import { oneLine } from "../../../lib/text/index.ts";
 
 /** The fields of a problem that are included in messages. */
 export type ReportedProblem = Omit<Change, "Event">;

@@ -1,5 +1,5 @@
+import { oneLine } from "../../text/index.ts";
 import { shellWord } from "../../text/shell.ts";
-import { oneLine } from "./one-line.ts";
 
 /** The subcommands of `disco services`. A service with one of these names must be preceded by `--`. */
 export const reservedWords: readonly string[] = ["deregister", "help", "list", "register"];
