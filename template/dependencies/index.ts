@@ -17,6 +17,7 @@ export type {
 } from "./records.ts";
 export {
 	connectDependency,
+	findNameProblem,
 	isServiceText,
 	listedServiceDependency,
 	namedServiceDependency,

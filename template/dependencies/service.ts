@@ -46,6 +46,20 @@ export function namedServiceDependency(text: string): Dependency {
 	});
 }
 
+/** Matches strings for which Go's `unicode.IsPrint` is true. Agents reject a path with other characters. */
+const printablePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
+/** A longer name may not fit into the first line of a request. */
+const nameLengthMax = 1_000;
+
+/** Returns why no request can ask for the service with this name, or undefined if one can. */
+export function findNameProblem(name: string): string | undefined {
+	if (name === "." || name === "..") return "its name cannot be a part of a URL's path";
+	if (name.length > nameLengthMax) return `its name is longer than ${nameLengthMax} characters`;
+	return printablePattern.test(name)
+		? undefined
+		: "its name has invisible characters, and agents reject lookups of such names";
+}
+
 /** Returns whether the text has consul-template's form `[TAG.]NAME...`. */
 export function isServiceText(text: string): boolean {
 	return grammar.test(text);

@@ -1,5 +1,5 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import { quoteText, stripByteOrderMark } from "../../lib/text/index.ts";
+import { quoteShort, stripByteOrderMark } from "../../lib/text/index.ts";
 import {
 	connectDependency,
 	type Dependency,
@@ -7,6 +7,7 @@ import {
 	descendants,
 	directChildren,
 	fileDependency,
+	findNameProblem,
 	isServiceText,
 	type KeyPairRecord,
 	keyDependency,
@@ -95,12 +96,6 @@ function resolveServiceDependency(text: string, context: FunctionContext): Depen
 }
 
 /**
- * Matches strings for which Go's `unicode.IsPrint` is true. Agents reject requests whose path contains other
- * characters.
- */
-const printablePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
-
-/**
  * Returns the functions whose values come from the agent or a file. Until the data has arrived, they return
  * placeholders such as `""` or an empty list (the "neutral values" in test/conformance/template/FUNCTIONS.md).
  */
@@ -131,10 +126,9 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	 * and the others are still rendered.
 	 */
 	const isReadable = (text: string) => {
-		if (context.compat || printablePattern.test(text)) return true;
-		context.warnOnce(
-			`service ${quoteText(text)} is left out: its name has invisible characters, and agents reject lookups of such names; register it under another name`,
-		);
+		const problem = context.compat ? undefined : findNameProblem(text);
+		if (problem === undefined) return true;
+		context.warnOnce(`service ${quoteShort(text)} is left out: ${problem}; register it under another name`);
 		return false;
 	};
 

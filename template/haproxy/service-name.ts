@@ -1,6 +1,7 @@
 import { pause } from "../../lib/env/index.ts";
 import {
 	type Dependency,
+	findNameProblem,
 	isServiceText,
 	listedServiceDependency,
 	namedServiceDependency,
@@ -59,9 +60,6 @@ export function instancesDependency(service: string): Dependency {
 	};
 }
 
-/** Matches the names that agents accept in the path of a request. */
-const printableNamePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
-
 /**
  * Like `instancesDependency`, for a text that a template may take from the catalog. Once a service has had exactly
  * this name, the text never selects another one. A name that cannot be used in a request has no instances, so that it
@@ -69,7 +67,7 @@ const printableNamePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
  */
 export function calledInstancesDependency(text: string): Dependency {
 	const named = namedServiceDependency(`any|${text}`);
-	if (!printableNamePattern.test(text)) {
+	if (findNameProblem(text) !== undefined) {
 		return {
 			id: named.id,
 			async fetch({ clock }, { index, waitMs, signal }) {
