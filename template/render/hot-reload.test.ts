@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -24,3 +24,30 @@ it("finds an edit between the first reading of a template and the start of the w
 	});
 	expect(one.template.text).toBe("new");
 });
+
+it("follows a template whose directory has been replaced", async () => {
+	const dir = mkdtempSync(join(tmpdir(), "disco-reload-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
+	const source = join(dir, "current/in");
+	const release = (name: string) => {
+		mkdirSync(join(dir, name));
+		writeFileSync(join(dir, name, "in"), name);
+	};
+	release("current");
+	const [config] = loadConfig(parseCommandLine(["-template", `${source}:${dir}/out`]), {}).templates;
+	let loads = 0;
+	const load = async () => {
+		loads++;
+		return { name: source, text: readSourceText(source), execute: () => expect.unreachable() };
+	};
+	const one = replaceableTemplate(await load(), config as TemplateConfig);
+	const watch = watchSources([one], load, () => {}, createLogger({ level: "error", clock: nodeClock, write() {} }));
+	onTestFinished(() => watch.close());
+	// The second load shows that the watch has started.
+	await expect.poll(() => loads, { timeout: 10_000 }).toBe(2);
+
+	release("next");
+	renameSync(join(dir, "current"), join(dir, "previous"));
+	renameSync(join(dir, "next"), join(dir, "current"));
+	await expect.poll(() => one.template.text, { timeout: 10_000 }).toBe("next");
+}, 25_000);

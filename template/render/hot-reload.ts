@@ -1,8 +1,9 @@
-import { statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { watch } from "chokidar";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { isShortage } from "../../lib/process/shortage.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import type { Template } from "../runner/index.ts";
 import { isPartial } from "./partials.ts";
@@ -10,12 +11,17 @@ import type { Replaceable } from "./replaceable.ts";
 
 /** A file that has not changed for this long is assumed to be completely written. */
 const stableMs = 150;
+/**
+ * How often the files are compared with those that were loaded. No event reports an edit of a mounted file from outside,
+ * or anything in a directory that has been replaced.
+ */
+const pollMs = 1_000;
 
 /** Matches a template text with an empty source. The text is the source and its partials, separated by NULs. */
 const emptySourcePattern = /^(?:\0|$)/;
 
 export interface SourceWatch {
-	/** Rereads all sources. Use it for changes that trigger no event, such as replacing a symlink to their directory. */
+	/** Rereads all sources immediately. */
 	reloadAll(): void;
 	close(): Promise<void>;
 }
@@ -40,8 +46,12 @@ export function watchSources(
 		awaitWriteFinish: { stabilityThreshold: stableMs, pollInterval: 30 },
 	});
 
+	const loadedStamps = new Map(templates.map((entry) => [entry, readStamp(entry)]));
+	const polledStamps = new Map(loadedStamps);
+
 	async function reload(entry: Replaceable, isStartupCheck = false): Promise<void> {
 		const name = entry.current().name;
+		loadedStamps.set(entry, readStamp(entry));
 
 		try {
 			const template = await load(entry.config);
@@ -58,6 +68,7 @@ export function watchSources(
 			if (!(isStartupCheck && isSame)) log.info(`reloaded ${name}`);
 			onReloaded();
 		} catch (error) {
+			if (isShortage(error)) loadedStamps.delete(entry);
 			// An empty text means that the template has never been loaded. The runner already reports that error, so do not
 			// log it twice.
 			if (isStartupCheck && entry.current().text === "") return;
@@ -85,8 +96,18 @@ export function watchSources(
 		}
 	});
 
+	const poll = setInterval(() => {
+		for (const entry of templates) {
+			// Files that have changed since the last look may still be incomplete.
+			const stamp = readStamp(entry);
+			const isStable = stamp !== undefined && stamp === polledStamps.get(entry);
+			polledStamps.set(entry, stamp);
+			if (isStable && stamp !== loadedStamps.get(entry)) void reload(entry);
+		}
+	}, pollMs);
+
 	watcher.on("error", (error) =>
-		log.warn(`failed to watch template files: ${errorMessage(error)}; send SIGHUP to apply changes`),
+		log.warn(`failed to watch template files: ${errorMessage(error)}; changes take a few seconds to apply`),
 	);
 
 	return {
@@ -95,6 +116,7 @@ export function watchSources(
 		},
 		close() {
 			clearTimeout(startupCheckTimer);
+			clearInterval(poll);
 			return watcher.close();
 		},
 	};
@@ -118,12 +140,23 @@ function usesFile(config: TemplateConfig, path: string): boolean {
 	return path === source || isHandlebarsSibling || isConfiguredPartial;
 }
 
-/** Returns a stamp that changes whenever a template's source is written, or the error message if it cannot be read. */
-function readStamp({ config }: Replaceable): string {
+/**
+ * Returns a stamp that changes whenever a template's source or one of its partials is written or replaced. It is
+ * undefined while the source cannot be found, because the old template then stays active.
+ */
+function readStamp(entry: Replaceable): string | undefined {
+	const [source = "", ...dirs] = listWatchedPaths(entry);
 	try {
-		const { mtimeMs, size } = statSync(config.source ?? "");
-		return `${mtimeMs} ${size}`;
-	} catch (error) {
-		return errorMessage(error);
+		const neighbours = dirs
+			.filter((dir) => existsSync(dir))
+			.flatMap((dir) => readdirSync(dir).map((name) => join(dir, name)));
+		const partials = neighbours.filter((path) => usesFile(entry.config, path) && existsSync(path));
+		const stamps = [source, ...partials].map((path) => {
+			const { ino, ctimeMs, size } = statSync(path);
+			return `${path} ${ino} ${ctimeMs} ${size}`;
+		});
+		return stamps.join("\n");
+	} catch {
+		return undefined;
 	}
 }
