@@ -4,9 +4,11 @@ import type { Announcement } from "../lib/api/index.ts";
 import { Backoff } from "../lib/async/backoff.ts";
 import { idleTickMs } from "../lib/env/activity.ts";
 import { untilNextTickMs } from "../lib/env/aligned-timers.ts";
+import { pause } from "../lib/env/pause.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { areSameChanges, changesMax, keptSize, toUpdate } from "../lib/tools/state-update.ts";
-import { HttpStatusError, isHttpStatus } from "./errors.ts";
+import { type AgentReturn, probeIntervalMs } from "./agent-return.ts";
+import { HttpStatusError, isClientError, isHttpStatus } from "./errors.ts";
 import { HeldRenewal } from "./held-renewal.ts";
 import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
@@ -41,7 +43,8 @@ const fullStateMs = 60_000;
 const validMs = 5_000;
 const timeoutMs = 5_000;
 /**
- * The retry delay while the agent is unavailable. It is short, so that a restarted agent gets the state back quickly.
+ * The first retry delays while the agent is unavailable. They are short, so that a restarted agent gets the state back
+ * quickly.
  */
 const reconnectMs = 500;
 /** The retry delay after the agent has rejected an announcement. */
@@ -50,6 +53,9 @@ const retryMs = 5_000;
 const deniedMsMax = 60_000;
 /** Limits the size of an announcement, with a margin, because the agent rejects those larger than 256 KiB. */
 const bytesMax = 250_000;
+
+/** How long a tool that stops waits for the agent to take note of that. */
+const goodbyeMsMax = 1_000;
 
 const announceRequest = { method: "PUT", path: "/v1/disco/announce", timeoutMs };
 
@@ -78,7 +84,7 @@ interface Accepted extends Snapshot {
  * only after a response header has shown that the agent supports them, so Consul and older agents get no additional
  * requests.
  */
-export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Requester {
+export function withAnnouncements(requester: Requester, tool: AnnouncedTool, agentReturn?: AgentReturn): Requester {
 	const { name } = tool;
 	const host = hostname();
 	const identity = {
@@ -102,7 +108,12 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	const denialBackoff = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
 	let version: string | undefined;
 	let isAnnouncing = false;
+	/** The last announcement that a timer has started. */
+	let announcing = Promise.resolve();
+	let owesGoodbye = tool.saysGoodbye === true;
 	let isClosed = false;
+	const closing = new AbortController();
+	let unreachableCount = 0;
 
 	const withClientHeader = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
 		...options,
@@ -122,7 +133,10 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	function scheduleAnnouncement(pauseMs: number): void {
 		clearTimeout(timer);
 		awaitsResponse = false;
-		if (!isClosed) timer = setTimeout(() => void announce(), pauseMs).unref();
+		if (isClosed) return;
+		timer = setTimeout(() => {
+			announcing = announce();
+		}, pauseMs).unref();
 	}
 
 	// A renewal is safe to retry, like a read.
@@ -149,6 +163,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		const bodyWithClock = `${body.slice(0, -1)},"Clock":${clockMs}}`;
 		const { headers } = await requester.call(withClientHeader({ ...announceRequest, body: bodyWithClock }));
 		denialBackoff.reset();
+		unreachableCount = 0;
 
 		return {
 			clockMs,
@@ -203,7 +218,13 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			version ??= await tool.version();
 			const startMs = performance.now();
 			const state = forOlderAgents(tool.state());
-			const snapshot = takeSnapshot({ ...identity, Version: version, ValidMs: validMs, ...state });
+			const snapshot = takeSnapshot({
+				...identity,
+				Version: version,
+				ValidMs: validMs,
+				...state,
+				...(owesGoodbye && { SaysGoodbye: true }),
+			});
 			const hasChanged = lastSent === undefined || !isSameState(lastSent, snapshot);
 			const checkingPauseMs = pauseFactor * (performance.now() - startMs);
 
@@ -244,6 +265,14 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			else if (isHttpStatus(error, 403)) {
 				// Keep retrying, because an agent that is starting up may deny a token that it accepts a moment later.
 				scheduleAnnouncement(denialBackoff.nextMs());
+			} else if (
+				agentReturn &&
+				isClientError(error, "AGENT_UNREACHABLE") &&
+				++unreachableCount * reconnectMs > probeIntervalMs
+			) {
+				void agentReturn
+					.pauseAfter(error, Number.POSITIVE_INFINITY, closing.signal)
+					.then(() => scheduleAnnouncement(0));
 			} else scheduleAnnouncement(error instanceof HttpStatusError ? retryMs : reconnectMs);
 		} finally {
 			isAnnouncing = false;
@@ -255,8 +284,17 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		request: async (options) => onResponse(await requester.request(withClientHeader(options))),
 		stream: async (options) => onResponse(await requester.stream(withClientHeader(options))),
 		call: async (options) => onResponse(await requester.call(withClientHeader(options))),
+		async sayGoodbye() {
+			const hasPromised = owesGoodbye && version !== undefined;
+			owesGoodbye = false;
+			if (!hasPromised) return;
+
+			// An announcement that is under way still has the promise, so it must arrive first.
+			await Promise.race([announcing.then(announce), pause(goodbyeMsMax, nodeClock, closing.signal)]);
+		},
 		close() {
 			isClosed = true;
+			closing.abort();
 			clearTimeout(timer);
 			unsubscribe?.();
 			heldRenewal.giveUp();

@@ -1,6 +1,7 @@
 import { nodeClock } from "../lib/node/clock.ts";
 import { type AclClient, createAclClient } from "./acl.ts";
 import { type AgentClient, createAgentClient } from "./agent.ts";
+import { AgentReturn, reportingTo } from "./agent-return.ts";
 import { type AgentsClient, createAgentsClient } from "./agents.ts";
 import { withAnnouncements } from "./announcements.ts";
 import { type AuthorityClient, createCaClient } from "./authority.ts";
@@ -30,6 +31,8 @@ import { createTxnClient, type TxnClient } from "./txn.ts";
 
 /** The HTTP API of an agent, with one field for each part of the API. Use `request` for any other endpoint. */
 export interface Client extends Requester, Locks {
+	/** @internal Set for a long-running tool, whose watches share it. */
+	readonly agentReturn?: AgentReturn | undefined;
 	readonly changes: Changes;
 	readonly acl: AclClient;
 	readonly agent: AgentClient;
@@ -65,7 +68,9 @@ export function createClient(options: ClientOptions = {}): Client {
 	const { startWaitMs = 0 } = options;
 	const direct = createRequester(options);
 	const base = startWaitMs > 0 ? withStartWait(direct, startWaitMs, nodeClock) : direct;
-	const announcing = options.tool === undefined ? base : withAnnouncements(base, options.tool);
+	const agentReturn = options.tool && new AgentReturn(base, nodeClock);
+	const announcing =
+		options.tool && agentReturn ? withAnnouncements(reportingTo(agentReturn, base), options.tool, agentReturn) : base;
 	const requester = options.retry === undefined ? announcing : withRetries(announcing, options.retry);
 
 	const kv = createKvClient(requester);
@@ -75,6 +80,7 @@ export function createClient(options: ClientOptions = {}): Client {
 	return {
 		...requester,
 		...createLocks({ kv, session }),
+		agentReturn,
 		changes: createChanges(requester, event),
 		acl: createAclClient(requester),
 		agent: createAgentClient(requester),

@@ -34,6 +34,8 @@ export interface ClientTls {
 export interface AnnouncedTool {
 	readonly name: string;
 	readonly version: () => Promise<string>;
+	/** @internal A promise to call the client's `sayGoodbye` before the tool stops on purpose. */
+	readonly saysGoodbye?: boolean;
 	/**
 	 * Returns the current state. It is sent to the agent, so it must not contain secrets. To alter an entry of `Changes`
 	 * or `Routes`, replace it with a new object.

@@ -1,6 +1,7 @@
 import { backoffMs } from "../lib/async/backoff.ts";
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
+import { type AgentReturn, probeIntervalMs } from "./agent-return.ts";
 import { mayBeCutOff } from "./cut-off.ts";
 import type { ReadResult } from "./http/read.ts";
 
@@ -16,7 +17,7 @@ export interface WatchFailure {
 	readonly error: DiscoError;
 	/** Number of consecutive failures, including this one. */
 	readonly attempt: number;
-	/** Time until the next attempt. */
+	/** Time until the next attempt. It is infinite while a watch of one of disco's tools waits for the agent's return. */
 	readonly retryInMs: number;
 }
 
@@ -37,6 +38,10 @@ export interface WatchOptions {
 	readonly backoff?: { readonly firstMs?: number; readonly maxMs?: number };
 	/** The pause between reads during a long burst of changes (default: 200 ms). */
 	readonly burstPauseMs?: number;
+	/** @internal Ends the pause after a failure when the agent is back. */
+	readonly agentReturn?: AgentReturn | undefined;
+	/** @internal Whether `onError` counts the attempts, which must then continue while the agent is away. */
+	readonly hasAttemptLimit?: boolean;
 }
 
 const waitMsDefault = 60_000;
@@ -80,6 +85,8 @@ export async function* watch<T>(
 	// The index of the last yielded response, or -1 if the next response must be yielded in any case.
 	let yieldedIndex = -1;
 	let failures = 0;
+	// The failures before the agent's return. They do not lengthen the pauses while it looks for its leader.
+	let failuresBeforeReturn = 0;
 	let quickResponseCount = 0;
 	let isFiltered = false;
 	/**
@@ -106,6 +113,7 @@ export async function* watch<T>(
 				signal,
 			});
 			failures = 0;
+			failuresBeforeReturn = 0;
 		} catch (thrown) {
 			if (signal.aborted) return;
 			const error = asDiscoError(thrown);
@@ -114,9 +122,14 @@ export async function* watch<T>(
 			if (wasCutOff) continue;
 
 			failures++;
-			const retryInMs = retryDelayMs(failures, options);
+			const isAway = options.agentReturn !== undefined && error.code === "AGENT_UNREACHABLE";
+			if (isAway) failuresBeforeReturn = failures;
+			const delayMs = retryDelayMs(isAway ? failures : failures - failuresBeforeReturn, options);
+			const awaitsReturn = isAway && delayMs > probeIntervalMs && options.hasAttemptLimit !== true;
+			const retryInMs = awaitsReturn ? Number.POSITIVE_INFINITY : delayMs;
+
 			if (shouldStop({ error, attempt: failures, retryInMs }, options)) throw error;
-			await pause(retryInMs, options.clock, signal);
+			await (options.agentReturn?.pauseAfter(error, retryInMs, signal) ?? pause(retryInMs, options.clock, signal));
 			continue;
 		}
 

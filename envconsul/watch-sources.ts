@@ -59,6 +59,7 @@ export function watchSources(options: {
 			random,
 			signal: closing.signal,
 			backoff: config.retry,
+			agentReturn: options.client.agentReturn,
 			onError({ error, attempt, retryInMs }) {
 				if (isOptional(source) && !error.retryable) {
 					// An optional source that has never been read counts as empty. If it has been read, its last keys stay in
@@ -77,10 +78,11 @@ export function watchSources(options: {
 				// A denial that has already been logged is repeated only at the debug level.
 				const severity = isDenied && !isOptional(source) ? "error" : "warn";
 				const level = denials.shouldLog(source.id, error) ? severity : "debug";
-				logger[level](`${error.message}; retrying`, {
+				const awaitsAgent = !Number.isFinite(retryInMs);
+				logger[level](`${error.message}; retrying${awaitsAgent ? " when the agent is back" : ""}`, {
 					source: source.id,
 					attempt,
-					in_ms: Math.round(retryInMs),
+					in_ms: awaitsAgent ? undefined : Math.round(retryInMs),
 				});
 				return "retry";
 			},

@@ -55,6 +55,8 @@ export interface Requester {
 	stream(options: RequestOptions): Promise<StreamedAnswer>;
 	/** Like `request`, but fails with `HTTP_STATUS` unless the status is 2xx. */
 	call(options: RequestOptions): Promise<Answer>;
+	/** @internal Tells the agent that a long-running tool stops on purpose. It waits only briefly, and never fails. */
+	sayGoodbye?(): Promise<void>;
 	close(): void;
 }
 

@@ -153,6 +153,8 @@ export interface Announcement {
 	readonly AuthServices?: readonly string[];
 	/** The Compose containers on a registrator's machine. Registrators and agents up to 0.8.0 do not pass them on. */
 	readonly Containers?: readonly ComposeContainer[];
+	/** A promise that the tool announces itself without this field before it stops on purpose. */
+	readonly SaysGoodbye?: boolean;
 	/**
 	 * The time of the announcement by the tool's clock, in milliseconds since the Unix epoch. Required with `Changes`.
 	 */
@@ -189,7 +191,7 @@ export interface ReceivedAnnouncement extends Omit<Announcement, "Problems"> {
  * An element of `/v1/disco/tools`: a tool whose announcement has not expired, or a balancer or registrator that has
  * recently stopped reporting.
  */
-export interface Tool extends Omit<ReceivedAnnouncement, "Clock" | "ValidMs" | "Updates" | "Kept"> {
+export interface Tool extends Omit<ReceivedAnnouncement, "Clock" | "ValidMs" | "Updates" | "Kept" | "SaysGoodbye"> {
 	/** The node whose agent the tool uses. */
 	readonly Node: string;
 	/** IP address of the tool. */

@@ -1,6 +1,7 @@
 import { Backoff } from "../async/backoff.ts";
 import type { Clock } from "../env/index.ts";
 import { errorCode } from "../errors.ts";
+import { harmlessRetryDelay, isShortage } from "./shortage.ts";
 
 /**
  * The result of a command that disco-template or disco-env ("the tool") runs after a change.
@@ -42,19 +43,26 @@ const attemptsMax = 2;
  */
 export const rollbacksMax = 3;
 
-/** Returns the outcome of a command that threw this error while the tool kept running. */
-export function classifyCommandError(error: unknown): "failed" | "unknown" {
+/**
+ * Returns the outcome of a command that threw this error while the tool kept running. `unstarted` means that it could
+ * not start for lack of resources.
+ */
+export function classifyCommandError(error: unknown): "failed" | "unknown" | "unstarted" {
 	const code = errorCode(error);
+	const isStartError = code === "COMMAND_UNKNOWN" || code === "COMMAND_NOT_STARTED" || code === "EXEC_FAILED";
+	if (isStartError && isShortage(error)) return "unstarted";
 	return code === "COMMAND_TIMEOUT" || code === "COMMAND_INTERRUPTED" ? "unknown" : "failed";
 }
 
 /**
  * Decides whether and when the command for one change runs again. A failure is retried with backoff for ten minutes.
- * After an unknown outcome, only one more attempt follows, because the command may already have taken effect.
+ * After an unknown outcome, only one more attempt follows, because the command may already have taken effect. A command
+ * that could not start for lack of resources has had no effect, so that attempt does not count.
  */
 export class CommandAttempts {
 	readonly #settings: AttemptSettings;
 	readonly #backoff = new Backoff(retryDelay);
+	readonly #unstartedBackoff = new Backoff(harmlessRetryDelay);
 	#firstFailureAtMs: number | undefined;
 	/** The number of attempts that count toward the limit: the first one with an unknown outcome, and all after it. */
 	#attemptsUsed: number;
@@ -77,8 +85,12 @@ export class CommandAttempts {
 	/**
 	 * Records an unsuccessful attempt. Returns the delay before the next attempt, or undefined if this was the last one.
 	 */
-	async end(outcome: "failed" | "unknown"): Promise<number | undefined> {
+	async end(outcome: "failed" | "unknown" | "unstarted"): Promise<number | undefined> {
 		const { clock, retries, isEndless, record } = this.#settings;
+		if (outcome === "unstarted") {
+			await record?.write(this.#attemptsUsed);
+			return this.#unstartedBackoff.nextMs();
+		}
 
 		// `begin` has already stored this attempt as used. Undo that after a plain failure, which may be retried freely.
 		const countsTowardLimit = !isEndless && (outcome === "unknown" || this.#attemptsUsed > 0);

@@ -1,6 +1,6 @@
 import { closeSync } from "node:fs";
 import { formatDuration } from "../duration.ts";
-import { DiscoError } from "../errors.ts";
+import { DiscoError, errorMessage } from "../errors.ts";
 import { type Command, toInvocation } from "./command.ts";
 import { signalGroup } from "./group.ts";
 import { openPipe, type Pipe } from "./pipes.ts";
@@ -27,7 +27,10 @@ export async function runCommand(
 ): Promise<void> {
 	const invocation = toInvocation(command);
 	const { file, args, displayText } = invocation;
-	const { execa } = await import("execa");
+	// Loading the library needs a descriptor too.
+	const { execa } = await import("execa").catch((cause: unknown) => {
+		throw new DiscoError("COMMAND_UNKNOWN", `command "${displayText}": ${errorMessage(cause)}`, { cause });
+	});
 
 	// To capture the output, prefer a real pipe, and fall back to execa's own.
 	const pipe = options.capture === true ? await openPipe("output") : undefined;
@@ -89,7 +92,7 @@ export async function runCommand(
 		{ code: result.code, message: result.originalMessage ?? "cannot be started" },
 		path,
 	);
-	throw new DiscoError("COMMAND_UNKNOWN", `command "${displayText}": ${reason}`);
+	throw new DiscoError("COMMAND_UNKNOWN", `command "${displayText}": ${reason}`, { cause: result });
 }
 
 /** Reads a running command's pipe until it closes, and returns the last `capturedLengthMax` characters. */

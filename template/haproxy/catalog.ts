@@ -57,6 +57,7 @@ export function follow(settings: FollowSettings) {
 			// The pauses are short, because the load balancer sees no changes while we wait.
 			backoff: { firstMs: 100, maxMs: 5_000 },
 			burstPauseMs: 50,
+			agentReturn: client.agentReturn,
 			onError: ({ error }) => {
 				settings.onError(error.message);
 				return "retry";

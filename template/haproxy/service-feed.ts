@@ -67,6 +67,11 @@ export class ServiceFeed {
 		}).catch((error: unknown) => options.log.error(`haproxy: ${errorMessage(error)}`));
 	}
 
+	/** Whether any instance is healthy, including those that are not allowed. */
+	get hasHealthy(): boolean {
+		return this.#records?.some(({ Status }) => Status === "passing" || Status === "warning") === true;
+	}
+
 	/** Passes the latest instances to the listeners, unless their protection is not known yet. */
 	filter(): void {
 		const { protection } = this.#options;

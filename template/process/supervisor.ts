@@ -5,6 +5,7 @@ import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { toInvocation } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
+import { isShortage } from "../../lib/process/shortage.ts";
 import {
 	exitAdvice,
 	explainStartFailure,
@@ -146,8 +147,11 @@ export function createSupervisor(
 		try {
 			program = await startProgram(exec, environment);
 		} catch (error) {
-			if (exec.mode === "reload-word" && error instanceof DiscoError) return error;
-			throw error;
+			const isRetried = exec.mode === "reload-word" || isShortage(error);
+			if (!isRetried || !(error instanceof DiscoError)) throw error;
+			// The previous program has been stopped, so the next attempt is a start and not a restart.
+			child = undefined;
+			return error;
 		}
 
 		child = program;

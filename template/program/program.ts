@@ -191,6 +191,7 @@ async function runSessions(
 				// If a supervised program is running, a stop request is forwarded to it, and we exit when it does.
 				const shouldExit = event === config.killSignal || (isStopRequest(event, config) && !session.isSupervising());
 				if (shouldExit || isSigterm) await session.leaveDns();
+				if (shouldExit || isStopRequest(event, config) || event === "SIGINT") await session.sayGoodbye();
 
 				if (shouldExit) {
 					process.stderr.write("Cleaning up...\n");

@@ -33,6 +33,8 @@ export async function runSession(session: PreparedSession): Promise<number> {
 		const exits = [runnerExit, program.ended];
 		if (balancerExit !== undefined) exits.push(balancerExit);
 		const code = await Promise.race(exits);
+		// A reload ends the session in the same way. The next session then renews the promise.
+		if (code === 0) await client.sayGoodbye?.();
 
 		runner.stop();
 		await runnerExit.catch(() => undefined);

@@ -88,6 +88,7 @@ export function createSessionWatches(
 		waitMs: config.blockQueryWaitMs,
 		maxStaleMs: config.maxStaleMs,
 		retry: config.consul.retry,
+		agentReturn: client.agentReturn,
 		nomadRetry: config.nomadRetry,
 		honourNoRetry: config.compat || config.once,
 		firstValueOnly: config.once,
@@ -115,8 +116,9 @@ export function createSessionWatches(
 			warnAboutConnectionLimit(watches.size());
 			runner().readFinished(id, false);
 
-			const wait = formatDuration(Math.round(retryInMs));
-			const retryNote = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying in ${wait}`;
+			const wait = Number.isFinite(retryInMs) ? formatDuration(Math.round(retryInMs)) : undefined;
+			const when = wait === undefined ? "when the agent is back" : `in ${wait}`;
+			const retryNote = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying ${when}`;
 			const firstLevel = error.code === "READ_DENIED" ? "error" : "warn";
 			const level = config.compat || denials.shouldLog(id, error) ? firstLevel : "debug";
 			log[level](`${config.compat ? "(view) " : ""}${id}: ${error.message}${retryNote}`);

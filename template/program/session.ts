@@ -33,6 +33,8 @@ export interface Session {
 	forward(signal: NodeJS.Signals): void;
 	/** Removes a balancer's machine from DNS. Call it before stopping if the machine will no longer serve requests. */
 	leaveDns(): Promise<void>;
+	/** Tells the agent that the program stops on purpose, so that the status does not miss it. */
+	sayGoodbye(): Promise<void>;
 	/** Stops the supervised program and the watches, and resolves when both have stopped. */
 	stop(): Promise<void>;
 }
@@ -112,6 +114,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		isSupervising: program.started,
 		forward: program.signal,
 		leaveDns: async () => balancer?.leaveDns(),
+		sayGoodbye: async () => client.sayGoodbye?.(),
 		async stop() {
 			prepared.runner.stop();
 			await Promise.all([program.stop(), prepared.watches.close()]);

@@ -12,8 +12,8 @@ import type { Replaceable } from "./replaceable.ts";
 /** A file that has not changed for this long is assumed to be completely written. */
 const stableMs = 150;
 /**
- * How often the files are compared with those that were loaded. No event reports an edit of a mounted file from outside,
- * or anything in a directory that has been replaced.
+ * How often the files are compared with those that were loaded. No event reports an edit of a mounted file from
+ * outside, or anything in a directory that has been replaced.
  */
 const pollMs = 1_000;
 

@@ -1,6 +1,8 @@
+import { Backoff } from "../../lib/async/backoff.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { classifyCommandError, explainExhaustedAttempts, rollbacksMax } from "../../lib/process/attempts.ts";
+import { harmlessRetryDelay } from "../../lib/process/shortage.ts";
 import type { TemplateState } from "./template-state.ts";
 
 /**
@@ -160,7 +162,9 @@ export class TemplateCommands {
 			const isInterrupted = this.#options.isStopping() && classifyCommandError(error) === "unknown";
 			const hasCommandFailed = commandError !== undefined;
 			// The command of a repair is retried instead, because it has accepted the same file with other servers before.
-			const isFileBlameless = isInterrupted || (hasCommandFailed && state.commandRetry.isRepair);
+			// So is a command that has not started, because it has not seen the file.
+			const isRetried = state.commandRetry.isRepair || classifyCommandError(commandError) === "unstarted";
+			const isFileBlameless = isInterrupted || (hasCommandFailed && isRetried);
 			const mayRollBack = rollBack !== undefined && state.canRollBack && !isFileBlameless;
 
 			let isRolledBack = false;
@@ -181,10 +185,24 @@ export class TemplateCommands {
 		if (spec.verify === undefined) return undefined;
 
 		const onlyLogs = commandRetry.isRepair && !canRollBack && !commandRetry.hasChangeFailed && !this.#options.once;
-		if (!onlyLogs) return this.#runAndReportError(spec.verify, [state]);
+		const { verify } = spec;
+		if (!onlyLogs) return this.#runAndReportError(() => this.#runOnceStarted(verify), [state]);
 
 		await spec.verify().catch((thrown: unknown) => this.#options.onNotice(asDiscoError(thrown)));
 		return undefined;
+	}
+
+	/** Repeats an action for as long as it cannot start for lack of resources, which says nothing about the file. */
+	async #runOnceStarted(action: () => Promise<void>): Promise<void> {
+		const { clock, once, isStopping, onNotice } = this.#options;
+		for (const backoff = new Backoff({ ...harmlessRetryDelay, maxMs: foregroundMsMax }); ; await backoff.wait(clock)) {
+			try {
+				return await action();
+			} catch (error) {
+				if (once || isStopping() || classifyCommandError(error) !== "unstarted") throw error;
+				onNotice(asDiscoError(error));
+			}
+		}
 	}
 
 	async #handleSuccess(state: TemplateState): Promise<void> {
@@ -246,7 +264,7 @@ export class TemplateCommands {
 		// If the command succeeds with the old file, the new file is probably to blame, so it gets only a few attempts. If
 		// the command fails with both files, the cause is elsewhere, so the new file is retried as usual.
 		const isWorthRetrying =
-			rollbackError === undefined ? state.rollbacks < rollbacksMax : classifyCommandError(rollbackError) === "failed";
+			rollbackError === undefined ? state.rollbacks < rollbacksMax : classifyCommandError(rollbackError) !== "unknown";
 		const retryInMs = isWorthRetrying && !isUnknown ? pauseMs : undefined;
 
 		state.retryText(error, retryInMs);

@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { CommandAttempts, classifyCommandError, explainExhaustedAttempts } from "../../lib/process/attempts.ts";
 import { lastAttemptError } from "./commands.ts";
 import { Retry } from "./retry.ts";
-import type { Repair, RunnerSettings } from "./types.ts";
+import type { ExecReport, Repair, RunnerSettings } from "./types.ts";
 
 interface ExecOptions {
 	/** Called when it is time to retry the command. */
@@ -34,8 +34,9 @@ export class ExecRuns {
 	 * Returns the state for the status report. `isAwaited` is true during the first run of a command, when templates
 	 * still count as waiting.
 	 */
-	report(): { readonly error: DiscoError | undefined; readonly isAwaited: boolean } {
-		return { error: this.retry.error, isAwaited: this.#settings.awaitsExec === true && this.#stage === "first" };
+	report(): ExecReport {
+		const { error, isExhausted } = this.retry;
+		return { error, isExhausted, isAwaited: this.#settings.awaitsExec === true && this.#stage === "first" };
 	}
 
 	/**

@@ -10,6 +10,7 @@ export class Retry {
 	#timer: Timer | undefined;
 	#error: DiscoError | undefined;
 	#isDue = false;
+	#isExhausted = false;
 	#repair: Repair | undefined;
 	#isVerifyError = false;
 	/** The failure of the last change. It outlasts repairs, unless one passes the command and `verify`. */
@@ -23,6 +24,11 @@ export class Retry {
 	/** The last error, until `reset` is called. */
 	get error(): DiscoError | undefined {
 		return this.#error;
+	}
+
+	/** Whether the last attempt has failed, and no other is planned. */
+	get isExhausted(): boolean {
+		return this.#isExhausted;
 	}
 
 	get isDue(): boolean {
@@ -63,6 +69,7 @@ export class Retry {
 		this.started();
 		this.#repair = undefined;
 		this.#error = this.#changeFailure?.error;
+		this.#isExhausted = this.#error !== undefined;
 		this.#isVerifyError = this.#changeFailure?.isVerifyError === true;
 	}
 
@@ -80,6 +87,7 @@ export class Retry {
 		this.#isVerifyError = false;
 		if (!this.isRepair) this.#changeFailure = { error, isVerifyError: false };
 
+		this.#isExhausted = pauseMs === undefined;
 		if (pauseMs !== undefined) this.#timer = this.#clock.after(pauseMs, () => this.retryNow(error));
 	}
 
@@ -92,7 +100,7 @@ export class Retry {
 
 	/** Makes one more attempt due immediately, if the last one has certainly failed. */
 	hasten(): void {
-		if (this.#error !== undefined && classifyCommandError(this.#error) === "failed") this.retryNow(this.#error);
+		if (this.#error !== undefined && classifyCommandError(this.#error) !== "unknown") this.retryNow(this.#error);
 	}
 
 	progress(hasStarted: boolean): CommandProgress {
@@ -106,6 +114,7 @@ export class Retry {
 		this.#timer?.cancel();
 		this.#timer = undefined;
 		this.#isDue = false;
+		this.#isExhausted = false;
 	}
 
 	reset(): void {

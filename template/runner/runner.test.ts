@@ -872,3 +872,59 @@ describe("repairs", () => {
 		expect(end()).toMatchObject({ kind: "failed" });
 	});
 });
+
+describe("steps that have had no effect", () => {
+	const hourMs = 3_600_000;
+	const failure = (code: ErrorCode, cause: ErrorCode) =>
+		new DiscoError(code, "no effect", { cause: new DiscoError(cause, cause) });
+
+	it.each<[string, ErrorCode, ErrorCode, boolean]>([
+		["a full disk", "DESTINATION_UNWRITABLE", "ENOSPC", true],
+		["a full disk at the first write", "DESTINATION_UNWRITABLE", "ENOSPC", false],
+		["a missing permission", "DESTINATION_UNWRITABLE", "EACCES", true],
+		["a check that cannot start", "CHECK_FAILED", "EMFILE", true],
+	])("a write is repeated without new data after %s", async (_, code, cause, wasWritten) => {
+		const { clock, template, start, files } = world();
+		const plain = template("t", (key) => key("a"));
+		let isFailing = !wasWritten;
+		const write: RunnerTemplate["write"] = (text) =>
+			isFailing ? Promise.reject(failure(code, cause)) : plain.write(text);
+		const { give, runner, end } = start([{ ...plain, write }]);
+		await give(["a", "1"]);
+
+		isFailing = true;
+		await give(["a", "2"]);
+		await clock.advanceAsync(hourMs);
+		expect([runner.report()[0]?.state, end()]).toEqual(["failed", undefined]);
+
+		isFailing = false;
+		await clock.advanceAsync(60_000);
+		expect([files.get("t"), runner.report()[0]?.state]).toEqual(["2", "rendered"]);
+	});
+
+	it("a file that its check has rejected waits for new data", async () => {
+		const { clock, template, start, log } = world();
+		const write = () => Promise.reject(new DiscoError("CHECK_FAILED", "rejected"));
+		await start([template("t", (key) => key("a"), { write })]).give(["a", "1"]);
+		await clock.advanceAsync(hourMs);
+		expect(log).toEqual(["error rejected"]);
+	});
+
+	it.each(["runCommand", "verify"] as const)("%s is repeated until it starts, and its file stays", async (step) => {
+		const { clock, template, start, log } = world();
+		let [isFailing, runs] = [true, 0];
+		const action = async () => {
+			if (isFailing) throw failure("COMMAND_UNKNOWN", "EAGAIN");
+			runs++;
+		};
+		const rollBack = async () => void log.push("rollback");
+		const { give, runner } = start([template("t", (key) => key("a"), { commandKey: "c", rollBack, [step]: action })]);
+		await give(["a", "1"]);
+		await clock.advanceAsync(hourMs);
+		expect(runner.report()[0]?.state).not.toBe("rendered");
+
+		isFailing = false;
+		await clock.advanceAsync(hourMs);
+		expect([runs, runner.report()[0]?.state, log.includes("rollback")]).toEqual([1, "rendered", false]);
+	});
+});

@@ -1,5 +1,6 @@
 import { pause, type Timer } from "../../lib/env/index.ts";
 import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
+import { isShortage } from "../../lib/process/shortage.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { asDiscoError, TemplateCommands } from "./commands.ts";
 import { ExecRuns } from "./exec-runs.ts";
@@ -240,7 +241,7 @@ class PassRunner implements Runner {
 		const failure = reportableFailure(rendering, compat);
 		if (failure !== undefined) {
 			// If the template uses any data, a change to that data may fix the error.
-			this.#fail(state, failure, /* mayRecover */ rendering.used.length > 0);
+			this.#fail(state, failure, { mayRecover: rendering.used.length > 0, isRepeated: false });
 			return false;
 		}
 
@@ -274,23 +275,34 @@ class PassRunner implements Runner {
 			return changed && !silent;
 		} catch (thrown) {
 			const error = asDiscoError(thrown);
-			// If the file has been written before, the failure may be temporary, so the next change is tried. If it has never
-			// been written, the configuration is probably wrong, and new data can help only with the `dataDependentErrors`.
-			const mayRecover = state.text !== undefined || (dataDependentErrors.has(error.code) && state.used.length > 0);
-			this.#fail(state, error, mayRecover);
+			// If the file has been written before, the failure may be temporary. If it has never been written, the
+			// configuration is probably wrong, and new data can help only with the `dataDependentErrors`.
+			const dependsOnData = dataDependentErrors.has(error.code);
+			const mayRecover = state.text !== undefined || (dependsOnData && state.used.length > 0);
+			this.#fail(state, error, { mayRecover, isRepeated: !dependsOnData });
 			return false;
 		}
 	}
 
-	#fail(state: TemplateState, error: DiscoError, mayRecover: boolean): void {
+	/**
+	 * Reports a failed execution or write. `mayRecover` says whether new data can help, and `isRepeated` whether the same
+	 * data is tried again. After a shortage, both hold.
+	 */
+	#fail(
+		state: TemplateState,
+		error: DiscoError,
+		{ mayRecover, isRepeated }: Record<"mayRecover" | "isRepeated", boolean>,
+	): void {
 		const { once, parseOnly, compat, onError } = this.#settings;
 		state.failed(error);
 		if (state.spec.errorFatal) this.#finish({ kind: "failed", error, reported: false });
 		else onError(error);
 
 		// With `compat`, never give up, because consul-template retries in every pass even if no data can help.
-		const willRetry = (mayRecover || compat) && !once && !parseOnly;
+		const keepsRunning = !once && !parseOnly;
+		const willRetry = (mayRecover || compat || isShortage(error)) && keepsRunning;
 		if (!willRetry) state.giveUp(error);
+		if (keepsRunning && !compat && (isRepeated || isShortage(error))) state.retryWrite();
 	}
 
 	/**

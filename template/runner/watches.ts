@@ -1,4 +1,4 @@
-import { watch } from "../../client/index.ts";
+import { type Client, watch } from "../../client/index.ts";
 import { type Clock, pause, type Random, type Timer } from "../../lib/env/index.ts";
 import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/index.ts";
@@ -51,6 +51,8 @@ export interface WatchSettings {
 	readonly maxStaleMs: number;
 	/** The retry policy. If undefined, failed reads are not retried. An `attempts` of 0 means no limit. */
 	readonly retry?: { readonly attempts: number; readonly backoffMs: number; readonly maxBackoffMs: number } | undefined;
+	/** Ends the pauses of the watches that read from the agent when it is back. */
+	readonly agentReturn?: Client["agentReturn"];
 	/** The retry policy for Nomad. */
 	readonly nomadRetry?: WatchSettings["retry"];
 	/** Whether to give up on dependencies with `noRetry` after their first failure. */
@@ -207,6 +209,8 @@ async function runWatch(
 			signal,
 			waitMs: settings.waitMs,
 			backoff: { firstMs: retry?.backoffMs ?? 0, maxMs: retry?.maxBackoffMs ?? 0 },
+			agentReturn: dependency.server === undefined ? settings.agentReturn : undefined,
+			hasAttemptLimit: (retry?.attempts ?? 0) > 0,
 			onError: ({ error, attempt, retryInMs }) => {
 				if (noRetry || !isRetryable(error, settings) || !allowsAttempt(retry, attempt)) return "stop";
 

@@ -67,10 +67,11 @@ export class ConsumerLog {
 	/** Replaced every 10 s by `prune`. */
 	period: LookupPeriod = { left: lookupsMax };
 
-	constructor(clock: Clock, node: string) {
+	/** `hostName` is the name by which tools on this machine announce themselves. */
+	constructor(clock: Clock, node: string, hostName?: string) {
 		this.#clock = clock;
 		this.#node = node;
-		this.#tools = new ToolList(clock, node);
+		this.#tools = new ToolList(clock, node, hostName);
 	}
 
 	/** Changes when a client or tool appears, changes or disappears, but not when only its last-seen time changes. */

@@ -17,7 +17,7 @@ const base = {
 /** Simulates a tool that reports for the given number of seconds. */
 function reported(change: Partial<ReceivedAnnouncement>, seconds = 10) {
 	const clock = new FakeClock();
-	const list = new ToolList(clock, "n1");
+	const list = new ToolList(clock, "n1", base.Host);
 	const announce = (more = {}) => list.recordAnnouncement({ ...base, ...change, ...more }, "127.0.0.1", "");
 	announce();
 	for (let second = 0; second < seconds; second++) {
@@ -54,6 +54,47 @@ it.each([{}, { ID: "8", Host: "new-container" }])("stops missing a balancer when
 	after(6_000);
 	announce(successor);
 	expect(after(0)).toEqual(["balancer"]);
+});
+
+const Files = [{ Destination: "haproxy.cfg", State: "rendered" }] as unknown as ReceivedAnnouncement["Files"];
+const template = { Name: "disco-template", SaysGoodbye: true, ValidMs: 5_000, Files };
+const dayMs = 24 * 3_600_000;
+
+it("misses a vanished disco-template for a day", () => {
+	const { after } = reported(template);
+	expect([after(6_000), after(dayMs - 7_000), after(2_000)]).toEqual([["tool"], ["tool"], []]);
+});
+
+it.each<[string, Partial<ReceivedAnnouncement>, number?]>([
+	["has promised nothing, like disco-env", { SaysGoodbye: false }],
+	["runs on a laptop or in a container", { Host: "other" }],
+	["writes no file", { Files: [] }],
+	["has run only briefly", {}, 1],
+])("does not miss a disco-template that %s", (_, change, seconds) => {
+	expect(reported({ ...template, ...change }, seconds).after(6_000)).toEqual([]);
+});
+
+it("does not miss a disco-template after its goodbye", () => {
+	const { announce, after } = reported(template);
+	announce({ SaysGoodbye: false });
+	expect(after(6_000)).toEqual([]);
+});
+
+it.each([
+	["haproxy.cfg", 1],
+	["nginx.conf", 2],
+])("with a vanished disco-template and a new one that writes %s, lists %i tools", (Destination, count) => {
+	const { announce, after } = reported(template);
+	after(6_000);
+	announce({ ID: "new", Files: [{ ...Files[0], Destination }] });
+	expect(after(0)).toHaveLength(count);
+});
+
+it("drops a vanished disco-template to make room for a tool that runs", () => {
+	const { announce, after } = reported(template);
+	after(6_000);
+	const outcomes = Array.from({ length: 64 }, (_, at) => announce({ ID: `new${at}`, Files: [] }));
+	expect(new Set(outcomes)).toEqual(new Set(["stored"]));
 });
 
 it("does not miss a registrator that ran once", () => {

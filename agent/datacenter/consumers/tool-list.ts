@@ -3,6 +3,7 @@ import type { ReceivedAnnouncement, Tool } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { isLoopbackIp } from "../../../lib/net/loopback.ts";
 import { completeTool, estimateClockOffset, shiftChanges, truncateText } from "./report.ts";
+import { detectRole, type Role, sharesFile, silentRetentionMs, toSilentTool } from "./silent-tools.ts";
 
 /**
  * Bounds on how long an announcement is valid. Tools up to version 0.3.0 do not specify a time, and get the maximum.
@@ -11,8 +12,6 @@ const validMsMin = 1_000;
 const validMsMax = 30_000;
 /** A tool whose held renewal was cut off stays listed for this long, so that it can announce itself again. */
 const reconnectMs = 3_000;
-/** A balancer or registrator that stops reporting is listed as silent for this long, unless another one replaces it. */
-const silentRetentionMs = 5 * 60_000;
 /**
  * A tool that has reported for less than this is not listed as silent when it stops, because it may have been a one-off
  * run.
@@ -35,7 +34,7 @@ interface Entry {
 	readonly owner: string;
 	/** The difference between this agent's clock and the tool's. */
 	readonly clockOffsetMs: number;
-	readonly role: "balancer" | "registrator" | undefined;
+	readonly role: Role | undefined;
 	/** Whether the tool has stopped reporting, and is listed only as a warning. */
 	readonly isSilent: boolean;
 	/** The monotonic time of the tool's first announcement. */
@@ -55,13 +54,15 @@ interface Entry {
 export class ToolList {
 	readonly #clock: Clock;
 	readonly #node: string;
+	readonly #hostName: string | undefined;
 	readonly #entries = new Map<string, Entry>();
 	/** Changes when a tool appears, changes or disappears. */
 	version = 0;
 	/** Changes with `version`, except when only the traffic figures of routes have changed. */
 	stateVersion = 0;
 
-	constructor(clock: Clock, node: string) {
+	constructor(clock: Clock, node: string, hostName?: string) {
+		this.#hostName = hostName;
 		this.#clock = clock;
 		this.#node = node;
 	}
@@ -74,6 +75,7 @@ export class ToolList {
 			ValidMs: validMs = validMsMax,
 			Updates,
 			Kept,
+			SaysGoodbye = false,
 			...announcement
 		} = received;
 		// The key includes whether there is a token, so that a caller without one cannot replace the entry of a tool that
@@ -109,7 +111,9 @@ export class ToolList {
 		const isSameProcess = existing?.isSilent === false && existing.tool.StartedAt === tool.StartedAt;
 		const untilMs = Math.max(nowMs + boundedValidMs, isSameProcess ? existing.untilMs : 0);
 		const times = { firstMs: existing?.firstMs ?? nowMs, lastMs: nowMs, untilMs, validMs: boundedValidMs };
-		this.#entries.set(key, { tool, owner, clockMs, clockOffsetMs, role: detectRole(tool), isSilent: false, ...times });
+		// Laptops, and containers with a host name of their own, vanish without a goodbye every day.
+		const role = detectRole(tool, SaysGoodbye && tool.Host === this.#hostName);
+		this.#entries.set(key, { tool, owner, clockMs, clockOffsetMs, role, isSilent: false, ...times });
 		return "stored";
 	}
 
@@ -155,10 +159,11 @@ export class ToolList {
 
 			this.version++;
 			this.stateVersion++;
-			const shouldWarn = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= lastMs + silentRetentionMs;
+			const endMs = lastMs + (role === undefined ? 0 : silentRetentionMs[role]);
+			const shouldWarn = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= endMs;
 			if (shouldWarn && !this.#isReplaced(entry)) {
 				const tool = toSilentTool(entry.tool, role);
-				this.#entries.set(key, { ...entry, tool, isSilent: true, untilMs: lastMs + silentRetentionMs });
+				this.#entries.set(key, { ...entry, tool, isSilent: true, untilMs: endMs });
 			} else this.#entries.delete(key);
 		}
 
@@ -167,20 +172,27 @@ export class ToolList {
 
 	/**
 	 * Returns whether a newer tool has taken over from this one. Any later tool with the same role counts, because a
-	 * recreated container may have a different host name. However, a tool without a token cannot replace one that has a
-	 * token.
+	 * recreated container may have a different host name. A disco-template is replaced by one that writes the same
+	 * file. However, a tool without a token cannot replace one that has a token.
 	 */
-	#isReplaced({ role, owner, firstMs }: Entry): boolean {
-		return [...this.#entries.values()].some(
-			(other) => other.role === role && other.firstMs > firstMs && (other.owner !== "" || owner === ""),
-		);
+	#isReplaced(entry: Entry): boolean {
+		const { role, owner, firstMs, tool } = entry;
+		const doesSameJob = (other: Entry) =>
+			role === "template"
+				? other !== entry && !other.isSilent && sharesFile(tool, other.tool)
+				: other.role === role && other.firstMs > firstMs;
+		return [...this.#entries.values()].some((other) => doesSameJob(other) && (other.owner !== "" || owner === ""));
 	}
 
 	/**
-	 * Evicts a tool of the token that has the most tools, but only if that token has at least two more than `owner`. This
-	 * way no token can crowd out the others. Returns whether a tool was evicted.
+	 * Evicts a silent tool of `owner`. Otherwise evicts a tool of the token that has the most tools, but only if that
+	 * token has at least two more than `owner`. This way no token can crowd out the others. Returns whether a tool was
+	 * evicted.
 	 */
 	#makeRoom(owner: string): boolean {
+		const [silentKey] = [...this.#entries].find(([, entry]) => entry.isSilent && entry.owner === owner) ?? [];
+		if (silentKey !== undefined) return this.#entries.delete(silentKey);
+
 		const keysByOwner = new Map<string, string[]>();
 		for (const [key, entry] of this.#entries)
 			keysByOwner.set(entry.owner, [...(keysByOwner.get(entry.owner) ?? []), key]);
@@ -197,26 +209,4 @@ function withoutTraffic({ Routes, ...tool }: Tool) {
 		Instances: Instances.map(({ Traffic: _, ...instance }) => instance),
 	}));
 	return { ...tool, routes };
-}
-
-function detectRole({ Name, Routes }: Tool): Entry["role"] {
-	if (Routes !== undefined) return "balancer";
-	return Name === "disco-registrator" ? "registrator" : undefined;
-}
-
-/** Returns what is still known about a tool that has stopped reporting. */
-function toSilentTool(
-	{ Name, ID, Host, Version, StartedAt, Node, Address }: Tool,
-	role: NonNullable<Entry["role"]>,
-): Tool {
-	const text = `the ${role} has stopped reporting`;
-	const advice = `check the ${role}'s log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentRetentionMs / 60_000} minutes`;
-
-	const state = {
-		Ready: false,
-		Summary: text,
-		Files: [],
-		Problems: [{ Code: `${role}-silent`, Text: text, Advice: advice }],
-	};
-	return { Name, ID, Host, Version, StartedAt, Node, Address, ...state };
 }

@@ -18,7 +18,6 @@ services:
     entrypoint: [/opt/disco/node, /opt/disco/dist/disco-template.js]
     command:
       - -consul-token-file=/run/secrets/token
-      - -consul-retry-max-backoff=2s
       - -template=/etc/disco/haproxy/haproxy.ctmpl:haproxy.cfg
       - -check=haproxy -c -f {{.Src}}
       - -watch-templates

@@ -1,7 +1,5 @@
 consul {
 	token_file = "/etc/disco/haproxy.token"
-	# After a reboot, HAProxy waits until the agent responds.
-	retry { max_backoff = "2s" }
 }
 
 template {

@@ -1,6 +1,5 @@
 consul {
 	token_file = "/run/secrets/token"
-	retry { max_backoff = "2s" }
 }
 
 template {

@@ -1,7 +1,5 @@
 consul {
 	token_file = "/etc/disco/nginx.token"
-	# After a reboot, nginx waits until the agent responds.
-	retry { max_backoff = "2s" }
 }
 
 template {
