@@ -60,6 +60,16 @@ test("a reload succeeds if the previous HAProxy ends while the new one starts", 
 	expect(isAlive(await reload())).toBe(true);
 });
 
+test.each(["dash", "BusyBox"])("with %s, a reload kills a frozen HAProxy, which would keep its port", async (shell) => {
+	const { reload } = await prepare(shell);
+	const first = await reload();
+	signalProcess(first, "SIGSTOP");
+
+	const second = await reload();
+	await eventually("the end of the first HAProxy", () => !isAlive(first));
+	expect(isAlive(second)).toBe(true);
+});
+
 test("another program with the saved process ID gets no signal", async () => {
 	const { cwd, reload } = await prepare("dash");
 	const other = spawn("sleep", ["1000"]);

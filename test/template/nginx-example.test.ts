@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory } from "../support/busybox.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { isolated } from "../support/isolated.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { prepareExampleSite } from "./example-site.ts";
@@ -189,3 +190,19 @@ test.each([
 	expect(await reload(site)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(cause) });
 	expect(site.processes()).toEqual([]);
 });
+
+test("the script moves a port to all addresses and back, and keeps serving if another program is in the way", async () => {
+	const site = prepare();
+	const script = `
+		listen() { echo "events { } http { include nginx.local.conf; access_log off; server { listen $1; return 200; } }" >nginx.conf; ./reload 2>>errors; echo "$?"; }
+		answers() { curl -s --noproxy '*' -m 2 -o /dev/null -w '%{http_code}\\n' "$1:8080"; }
+		ip address add 192.0.2.1/32 dev lo
+		for address in 127.0.0.1 0.0.0.0 127.0.0.1; do listen $address:8080; answers 192.0.2.1; done
+		node -e 'net.createServer().listen(8080, "192.0.2.1", () => fs.writeFileSync("taken", ""))' &
+		until [ -e taken ]; do sleep 0.1; done
+		listen 0.0.0.0:8080; answers 127.0.0.1`;
+
+	const [command = "", ...words] = isolated("sh", "-c", script).command;
+	const { stdout } = await outcome(command, words, { cwd: site.path(""), timeoutMs: 100_000 });
+	expect(stdout.trim().split("\n"), site.read("errors")).toEqual(["0", "000", "0", "200", "0", "000", "1", "200"]);
+}, 120_000);
