@@ -41,7 +41,7 @@ export type { EventClient, EventFireOptions, EventListOptions } from "./event.ts
 export type { HealthClient, HealthServiceOptions } from "./health.ts";
 export { refuseHiddenReads } from "./hidden-reads.ts";
 export type { Answer } from "./http/exchange.ts";
-export type { ReadOptions, ReadResult } from "./http/read.ts";
+export { type ReadOptions, type ReadResult, read as readJson } from "./http/read.ts";
 export type { CallOptions, QueryValue, Requester, RequestOptions } from "./http/request.ts";
 export { type RetryOptions, retry } from "./http/retry.ts";
 export type { StreamedAnswer } from "./http/transport.ts";
@@ -71,6 +71,15 @@ export type { OperatorClient } from "./operator.ts";
 export type { AnnouncedTool, ClientOptions, ClientTls, ReadRetries } from "./options.ts";
 export type { PreparedQueryClient } from "./prepared-query.ts";
 export { type Profile, profilePath, readProfile, trustProfile, withProfile } from "./profile.ts";
+export {
+	createReadCheck,
+	type Filtering,
+	permissionForAll,
+	permissionForPrefix,
+	type ReadCheck,
+	type ReadPermission,
+	type Requirements,
+} from "./read-check.ts";
 export type { Session, SessionClient, SessionRequest } from "./session.ts";
 export type { SnapshotClient } from "./snapshot.ts";
 export type { StatusClient, VerdictOptions } from "./status.ts";

@@ -1,4 +1,4 @@
-import { type Client, type ReadOptions, type WatchFailure, watch } from "../../client/index.ts";
+import { type Client, type ReadOptions, type ReadResult, type WatchFailure, watch } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { type Encodable, encodeJson } from "../../lib/json/index.ts";
 import type { WatchDefinition } from "./definition.ts";
@@ -18,6 +18,8 @@ export interface FollowOptions {
 	readonly definition: WatchDefinition;
 	/** Options for each query: token, datacenter, consistency. */
 	readonly read?: ReadOptions;
+	/** Replaces `readWatched`, for a caller that checks each result. */
+	readonly readOnce?: (options: ReadOptions) => Promise<ReadResult<unknown>>;
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
 	readonly signal: AbortSignal;
@@ -39,8 +41,9 @@ export interface FollowOptions {
  */
 export async function followWatch(options: FollowOptions): Promise<void> {
 	const { client, definition, clock, random, signal } = options;
+	const { readOnce = (read) => readWatched(client, definition, read) } = options;
 	let lastJson: string | undefined;
-	const responses = watch((query) => readWatched(client, definition, { ...options.read, ...query }), {
+	const responses = watch((query) => readOnce({ ...options.read, ...query }), {
 		clock,
 		random,
 		signal,

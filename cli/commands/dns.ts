@@ -4,9 +4,10 @@ import { type Answer, type DecodedPacket, decode, encode, type RecordType } from
 import type { Client } from "../../client/index.ts";
 import type { ServiceEntry } from "../../lib/api/index.ts";
 import { extractCause } from "../../lib/api/verdict/service-rows.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
+import { allNodes, type HiddenEntries, named } from "../input/hidden-entries.ts";
 import { formatColumns, oneLine } from "../output/columns.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
 import { outputWidth, wrapText } from "../output/wrap.ts";
@@ -31,14 +32,14 @@ export const dns = simpleCommand({
 		const [nameArgument = "", typeArgument = "A"] = rest;
 		const type = parseQueryType(typeArgument);
 
-		return withClient(values, io, async (client) => {
+		return withClient(values, io, async (client, _read, hidden) => {
 			const config = await readDnsConfig(client);
 			const name = nameArgument.includes(".") ? nameArgument : `${nameArgument}.service.${config.domain}`;
 			const server = values.server === undefined ? config.server : parseServer(values.server);
 			const reply = await sendQuery(server, name, type, values.edns);
 
 			io.stdout(formatReply(name, type, server, reply));
-			io.stdout(await explainAnswer(client, name, reply, { config, width: outputWidth(io) }));
+			io.stdout(await explainAnswer(client, name, reply, { config, width: outputWidth(io), hidden }));
 			return responseCode(reply) === "NOERROR" ? 0 : 1;
 		});
 	},
@@ -211,7 +212,7 @@ async function explainAnswer(
 	client: Client,
 	name: string,
 	reply: Reply,
-	{ config, width }: { readonly config: DnsConfig; readonly width: number },
+	{ config, width, hidden }: { readonly config: DnsConfig; readonly width: number; readonly hidden: HiddenEntries },
 ): Promise<string> {
 	const paragraph = (text: string) => `\n${wrapText(text, { indent: "", width })}`;
 
@@ -225,9 +226,16 @@ async function explainAnswer(
 	}
 
 	const read = queried.datacenter === "" ? {} : { datacenter: queried.datacenter };
-	const entries = (await client.health.service(queried.service, read)).value;
+	const found = await client.health.service(queried.service, read);
+	const entries = found.value;
 	if (entries.length === 0) {
-		const missing = await describeMissingService(client, queried.service, { read }).catch(fallbackOnFailure(undefined));
+		// The DNS answer decides the exit code, so a missing permission only replaces the explanation.
+		const missing = await hidden
+			.refuse(found, named("service", queried.service), allNodes)
+			.then(
+				() => describeMissingService(client, queried.service, { read }).catch(fallbackOnFailure(undefined)),
+				errorMessage,
+			);
 		return paragraph(missing ?? `no instance of "${queried.service}" is visible`);
 	}
 

@@ -1,8 +1,9 @@
-import { type Client, isHttpStatus } from "../../client/index.ts";
-import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
+import { type Client, isHttpStatus, readJson } from "../../client/index.ts";
+import { type AgentCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
+import { allServices, type HiddenEntries, named } from "../input/hidden-entries.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { unknownServiceError } from "../output/unknown-service.ts";
 
@@ -35,9 +36,9 @@ export const maint = simpleCommand({
 		if (onlyLists && service !== undefined) throw argumentError("-service needs -enable or -disable");
 		if (onlyLists && node !== undefined) throw argumentError("-node needs -enable or -disable");
 
-		return withClient(values, io, async (client) => {
+		return withClient(values, io, async (client, _read, hidden) => {
 			if (onlyLists) {
-				const entries = await listMaintenance(client.agent);
+				const entries = await listMaintenance(client, hidden);
 				if (entries.length === 0) io.stderr("Neither the node nor any of its services is in maintenance\n");
 				io.stdout(wantsJson(values.format) ? jsonText(entries) : entries.map(formatEntry).join("\n"));
 				return 0;
@@ -80,11 +81,14 @@ interface MaintenanceEntry {
 	readonly Reason: string;
 }
 
-async function listMaintenance(agent: Client["agent"]): Promise<readonly MaintenanceEntry[]> {
-	// Call `self` first, because it fails if the token has no `agent:read` permission. `checks` would return an empty
-	// list instead, as if nothing were in maintenance.
-	const { NodeName } = (await agent.self()).Config;
-	const checks = Object.values(await agent.checks());
+async function listMaintenance(client: Client, hidden: HiddenEntries): Promise<readonly MaintenanceEntry[]> {
+	const { NodeName } = (await client.agent.self()).Config;
+	// With the filter, the agent reports hidden checks only if they are those of a maintenance.
+	const filter = `CheckID == "${nodeMaintenanceId}" or CheckID matches "^${serviceMaintenancePrefix}"`;
+	const listed = await readJson<Readonly<Record<string, AgentCheck>>>(client, "/v1/agent/checks", { filter });
+	const checks = Object.values(listed.value);
+	if (checks.length === 0) await hidden.refuse(listed, named("node", NodeName), allServices);
+
 	const node = checks.find((check) => check.CheckID === nodeMaintenanceId);
 	const services = checks
 		.filter((check) => check.CheckID.startsWith(serviceMaintenancePrefix))

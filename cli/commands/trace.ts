@@ -1,6 +1,7 @@
-import type { Trace, TraceStepName } from "../../client/index.ts";
+import { readJson, type Trace, type TraceStepName } from "../../client/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { allNodes } from "../input/hidden-entries.ts";
 import { formatColumns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
@@ -31,8 +32,12 @@ export const trace = simpleCommand({
 		const [service = ""] = rest;
 		const json = wantsJson(values.format);
 
-		return withClient(values, io, async (client) => {
-			const traces = await client.consumers.traces(service, { limit: values.limit ?? 5 });
+		return withClient(values, io, async (client, _read, hidden) => {
+			const query = { service, limit: values.limit ?? 5 };
+			const listed = await readJson<readonly Trace[]>(client, "/v1/disco/traces", {}, query);
+			const traces = listed.value;
+			if (traces.length === 0) await hidden.refuse(listed, allNodes);
+
 			if (json) io.stdout(jsonText(traces));
 			else if (traces.length === 0) io.stdout(`No changes to ${service} in the last 24 hours\n`);
 			else io.stdout(traces.map(formatTrace).join("\n"));

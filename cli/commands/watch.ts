@@ -1,10 +1,12 @@
 import { followWatch, parseWatch, readWatched, runHandlerCommand } from "../../agent/watch/index.ts";
+import type { ReadOptions } from "../../client/index.ts";
 import { type Encodable, encodeJson } from "../../lib/json/index.ts";
 import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { catchFatalSignals } from "../signals.ts";
+import { describeWatchedList } from "./watched-list.ts";
 
 export const watch = simpleCommand({
 	usage: "[options] [COMMAND ...]",
@@ -38,14 +40,23 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 	literal: "command",
 	async run({ values, rest }, io) {
 		const definition = parseWatch({ ...values, tags: values.tag, passingOnly: values.passingonly });
+		const list = describeWatchedList(definition);
 
-		return withClient(values, io, async (client, read) => {
+		return withClient(values, io, async (client, read, hidden) => {
 			// Without a command, print the current result once.
 			if (rest.length === 0) {
-				const { value } = await readWatched(client, definition, read);
-				io.stdout(`${hideUrlSecrets(encodeJson(value as Encodable, true))}\n`);
+				const result = await readWatched(client, definition, read);
+				if (list !== undefined && list.firstEntryName(result.value) === undefined)
+					await hidden.refuse(result, ...list.permissions);
+				io.stdout(`${hideUrlSecrets(encodeJson(result.value as Encodable, true))}\n`);
 				return 0;
 			}
+
+			const readUnchecked = (options: ReadOptions) => readWatched(client, definition, options);
+			const readOnce = (options: ReadOptions) =>
+				list === undefined
+					? readUnchecked(options)
+					: hidden.checkedRead("watch", list.requirements, options, readUnchecked, list.firstEntryName);
 
 			const signals = catchFatalSignals();
 			try {
@@ -53,6 +64,7 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 					client,
 					definition,
 					read,
+					readOnce,
 					clock: nodeClock,
 					random: nodeRandom,
 					signal: signals.signal,

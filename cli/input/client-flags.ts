@@ -9,6 +9,7 @@ import {
 import type { FlagSpecs } from "../../lib/options/flags.ts";
 import { type CommandIo, isCompatible } from "../command.ts";
 import { clientFlags } from "./connection-flags.ts";
+import { acceptHiddenEntries, checkHiddenEntries, type HiddenEntries } from "./hidden-entries.ts";
 
 export { clientFlags };
 
@@ -27,12 +28,12 @@ type ClientFlagValues = { readonly [Name in keyof typeof clientFlags]?: string }
 /**
  * Runs `use` with a client, and closes the client afterwards. The client is configured from the environment and the
  * command-line options, which take precedence. `use` also receives the options to pass to reads, which reflect
- * `-stale`.
+ * `-stale`, and the checks for entries that ACLs hide.
  */
 export async function withClient<Result>(
 	values: ClientFlagValues,
 	io: CommandIo,
-	use: (client: Client, read: { readonly consistency?: "stale" }) => Promise<Result>,
+	use: (client: Client, read: { readonly consistency?: "stale" }, hidden: HiddenEntries) => Promise<Result>,
 	overrides: Pick<ClientOptions, "onAllHidden" | "userAgent" | "startWaitMs"> = {},
 ): Promise<Result> {
 	const connection = resolveConnection(values, io);
@@ -57,7 +58,8 @@ export async function withClient<Result>(
 
 	const client = createClient(options);
 	try {
-		return await use(client, values.stale === true ? { consistency: "stale" } : {});
+		const hidden = isCompatible(io) ? acceptHiddenEntries : checkHiddenEntries(client, readToken(connection));
+		return await use(client, values.stale === true ? { consistency: "stale" } : {}, hidden);
 	} finally {
 		client.close();
 	}
@@ -65,7 +67,10 @@ export async function withClient<Result>(
 
 /** Returns the token that `withClient` sends, or an empty string. */
 export function resolveClientToken(values: ClientFlagValues, io: CommandIo): string {
-	const { token = "", tokenFile } = resolveConnection(values, io);
+	return readToken(resolveConnection(values, io));
+}
+
+function readToken({ token = "", tokenFile }: ClientOptions): string {
 	return tokenFile === undefined ? token : readTokenFile(tokenFile);
 }
 

@@ -1,6 +1,7 @@
 import type { NodeRecord } from "../../../lib/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { allNodes, named } from "../../input/hidden-entries.ts";
 import { parseKeyValues } from "../../input/key-values.ts";
 import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
@@ -32,11 +33,18 @@ export const catalogNodes = simpleCommand({
 			...(values.near === undefined ? {} : { near: values.near }),
 			nodeMeta: parseKeyValues(values["node-meta"], "node-meta"),
 		};
-		const nodes = await withClient(values, io, async (client, read): Promise<readonly NodeRecord[]> => {
-			if (values.service === undefined) return (await client.catalog.nodes({ ...read, ...options })).value;
+		const nodes = await withClient(values, io, async (client, read, hidden): Promise<readonly NodeRecord[]> => {
+			if (values.service === undefined) {
+				const listed = await client.catalog.nodes({ ...read, ...options });
+				if (listed.value.length === 0) await hidden.refuse(listed, allNodes);
+				return listed.value;
+			}
+
+			const instances = await client.catalog.service(values.service, { ...read, ...options });
+			if (instances.value.length === 0) await hidden.refuse(instances, named("service", values.service), allNodes);
+
 			// This endpoint returns one entry per instance, so reduce them to one per node.
-			const entries = (await client.catalog.service(values.service, { ...read, ...options })).value;
-			const byName = new Map(entries.map((entry) => [entry.Node, { ...entry, Meta: entry.NodeMeta }]));
+			const byName = new Map(instances.value.map((entry) => [entry.Node, { ...entry, Meta: entry.NodeMeta }]));
 			return [...byName.values()];
 		});
 

@@ -1,6 +1,7 @@
 import type { Client, ReadOptions } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { allServices, type HiddenEntries, named } from "../../input/hidden-entries.ts";
 import { parseKeyValues } from "../../input/key-values.ts";
 import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
@@ -26,11 +27,14 @@ export const catalogServices = simpleCommand({
 		const json = wantsJson(values.format);
 		const nodeMeta = parseKeyValues(values["node-meta"], "node-meta");
 
-		const services = await withClient(values, io, async (client, read) =>
-			values.node === undefined
-				? Object.entries((await client.catalog.services({ ...read, nodeMeta })).value)
-				: listNodeServices(client, values.node, read),
-		);
+		const services = await withClient(values, io, async (client, read, hidden) => {
+			if (values.node !== undefined) return listNodeServices(client, values.node, read, hidden);
+
+			const listed = await client.catalog.services({ ...read, nodeMeta });
+			const entries = Object.entries(listed.value);
+			if (entries.length === 0) await hidden.refuse(listed, allServices);
+			return entries;
+		});
 
 		if (services.length === 0) {
 			io.stderr("No matching services found\n");
@@ -54,11 +58,14 @@ async function listNodeServices(
 	client: Client,
 	node: string,
 	read: ReadOptions,
+	hidden: HiddenEntries,
 ): Promise<(readonly [string, readonly string[]])[]> {
-	const found = (await client.catalog.node(node, read)).value;
-	const tags = new Map<string, Set<string>>();
+	const found = await client.catalog.node(node, read);
+	const services = Object.values(found.value?.Services ?? {});
+	if (services.length === 0) await hidden.refuse(found, named("node", found.value?.Node.Node ?? node), allServices);
 
-	for (const service of Object.values(found?.Services ?? {})) {
+	const tags = new Map<string, Set<string>>();
+	for (const service of services) {
 		const serviceTags = tags.get(service.Service) ?? new Set();
 		for (const tag of service.Tags) serviceTags.add(tag);
 		tags.set(service.Service, serviceTags);

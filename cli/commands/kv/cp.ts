@@ -4,6 +4,7 @@ import type { KvPair } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type Command, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { type HiddenEntries, keysBelow } from "../../input/hidden-entries.ts";
 
 /** The API's limit on operations per transaction. */
 const operationsMax = 64;
@@ -48,8 +49,8 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 			const force = values.force === true;
 			const destinationKey = (pair: KvPair) => to + pair.Key.slice(from.length);
 
-			return withClient(values, io, async (client) => {
-				const pairs = recurse ? (await client.kv.list(from)).value : await readSingleKey(client, from);
+			return withClient(values, io, async (client, _read, hidden) => {
+				const pairs = recurse ? await readAllKeys(client, from, hidden) : await readSingleKey(client, from);
 				if (pairs.length === 0) {
 					const hasKeysWithPrefix = !recurse && (await client.kv.keys(from, { separator: "/" })).value.length > 0;
 					const hint = hasKeysWithPrefix
@@ -126,6 +127,12 @@ async function copyAtomically(
 
 function formatResultLine(move: boolean, from: string, to: string): string {
 	return `${move ? "Moved" : "Copied"}: ${from} -> ${to}\n`;
+}
+
+async function readAllKeys(client: Client, prefix: string, hidden: HiddenEntries): Promise<readonly KvPair[]> {
+	const stored = await client.kv.list(prefix);
+	await hidden.refuse(stored, keysBelow(prefix));
+	return stored.value;
 }
 
 async function readSingleKey(client: Client, key: string): Promise<readonly KvPair[]> {

@@ -6,6 +6,7 @@ import { readBytes } from "../../../lib/node/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { keysBelow } from "../../input/hidden-entries.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { previewValue } from "./preview.ts";
@@ -35,11 +36,12 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 		const json = wantsJson(values.format);
 		const [from = "", to = ""] = rest.map((each) => (isFileArgument(each) ? each : cleanKey(each)));
 
-		return withClient(values, io, async (client, read) => {
+		return withClient(values, io, async (client, read, hidden) => {
 			const readStoredEntries = async (argument: string): Promise<Entries | undefined> => {
 				if (isFileArgument(argument)) return undefined;
-				const { value } = await client.kv.list(argument, read);
-				return new Map(value.map(({ Key, Value }) => [Key, Value ?? ""]));
+				const stored = await client.kv.list(argument, read);
+				await hidden.refuse(stored, keysBelow(argument));
+				return new Map(stored.value.map(({ Key, Value }) => [Key, Value ?? ""]));
 			};
 
 			// Read the prefixes before the files, because the stored keys help to parse a file.

@@ -1,7 +1,8 @@
-import { kvBytes } from "../../../client/index.ts";
+import { kvBytes, type ReadResult } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
-import { requireArguments, simpleCommand } from "../../command.ts";
+import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { keysBelow } from "../../input/hidden-entries.ts";
 import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
@@ -27,20 +28,30 @@ export const kvGet = simpleCommand({
 		const key = rest[0] ?? "";
 		const isDetailed = values.detailed === true;
 		const printableValue = (pair: KvPair) => (values.base64 === true ? (pair.Value ?? "") : kvBytes(pair));
-		// An empty list is not necessarily an error, so this only warns and the exit code stays 0.
-		const warnNoKeys = () => io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
 
-		return withClient(values, io, async (client, read) => {
+		return withClient(values, io, async (client, read, hidden) => {
+			// A list that is really empty is not an error, so this only warns and the exit code stays 0.
+			const reportMissingKeys = async (listed: ReadResult<readonly unknown[]>) => {
+				if (listed.value.length === 0) {
+					await hidden.refuse(listed, keysBelow(key));
+					io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
+				} else if (listed.filteredByAcls && !isCompatible(io)) {
+					io.stderr("Warning: access control hides some keys from this token\n");
+				}
+			};
+
 			if (values.keys === true) {
 				const names = await client.kv.keys(key, { ...read, separator: values.separator ?? "/" });
-				if (names.value.length === 0) warnNoKeys();
+				await reportMissingKeys(names);
 				io.stdout(json ? jsonText(names.value) : names.value.map((name) => `${name}\n`).join(""));
 				return 0;
 			}
 
 			if (values.recurse === true) {
-				const entries = (await client.kv.list(key, read)).value;
-				if (entries.length === 0) warnNoKeys();
+				const listed = await client.kv.list(key, read);
+				await reportMissingKeys(listed);
+
+				const entries = listed.value;
 				if (json) io.stdout(jsonText(entries));
 				else {
 					entries.forEach((pair, index) => {

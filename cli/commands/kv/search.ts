@@ -3,6 +3,7 @@ import type { KvPage, KvPageEntry } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { keysBelow } from "../../input/hidden-entries.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 const exitCodeNothingFound = 1;
@@ -26,7 +27,7 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 		const json = wantsJson(values.format);
 
 		const found: KvPageEntry[] = [];
-		await withClient(values, io, async (client, read) => {
+		await withClient(values, io, async (client, read, hidden) => {
 			const options = { ...read, search: rest.join(" "), values: values.values === true };
 			// Read page by page. `after` is the cursor, and is null after the last page.
 			for (let after: string | null = ""; after !== null; ) {
@@ -36,6 +37,7 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 				found.push(...page.value.Entries);
 				if (!json) for (const entry of page.value.Entries) io.stdout(formatEntry(entry));
 				after = page.value.Next;
+				if (after === null && found.length === 0) await hidden.refuse(page, keysBelow(values.prefix ?? ""));
 			}
 			return 0;
 		});

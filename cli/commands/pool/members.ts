@@ -1,8 +1,10 @@
+import { readJson } from "../../../client/index.ts";
 import type { AgentMember } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { type CommandIo, isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { allNodes } from "../../input/hidden-entries.ts";
 import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
@@ -31,11 +33,17 @@ export const members = simpleCommand({
 		const statusPattern = parseStatusPattern(values.status ?? ".*");
 
 		const query = { wan: values.wan === true ? "1" : undefined, filter: values.filter };
-		const response = await withClient(values, io, (client) => client.call({ path: "/v1/agent/members", query }));
-		// An agent that is not in the WAN pool returns null.
-		const all = (JSON.parse(response.body.toString("utf8")) as readonly AgentMember[] | null) ?? [];
+		const hasStatus = (member: AgentMember) => statusPattern.test(statusNames[member.Status] ?? "none");
+		const all = await withClient(values, io, async (client, _read, hidden) => {
+			const response = await readJson<readonly AgentMember[] | null>(client, "/v1/agent/members", {}, query);
+			// An agent that is not in the WAN pool returns null.
+			const members = response.value ?? [];
+			if (!members.some(hasStatus)) await hidden.refuse(response, allNodes);
+			return members;
+		});
+
 		const listed = all
-			.filter((member) => statusPattern.test(statusNames[member.Status] ?? "none"))
+			.filter(hasStatus)
 			.map((member) => ({ member, segment: segmentName(member) }))
 			.sort((a, b) => compare(a.segment, b.segment) || compare(a.member.Name, b.member.Name));
 

@@ -4,6 +4,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { named } from "../../input/hidden-entries.ts";
 
 export const rtt = simpleCommand({
 	usage: "[options] NODE [NODE]",
@@ -16,7 +17,7 @@ export const rtt = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 2, "one or two NODEs");
 
-		return withClient(values, io, async (client) => {
+		return withClient(values, io, async (client, _read, hidden) => {
 			const [first = "", secondArgument] = rest;
 
 			const coordinates = new Map<string, Coordinate>();
@@ -30,7 +31,11 @@ export const rtt = simpleCommand({
 			} else {
 				// The agent's node name is only needed as the default for the second node.
 				ownNode = secondArgument === undefined ? (await client.agent.self()).Config.NodeName : "";
-				for (const { Node, Coord } of (await client.coordinate.nodes()).value) coordinates.set(Node, Coord);
+				const listed = await client.coordinate.nodes();
+				for (const { Node, Coord } of listed.value) coordinates.set(Node, Coord);
+
+				const missing = [first, secondArgument ?? ownNode].find((node) => !coordinates.has(node));
+				if (missing !== undefined) await hidden.refuse(listed, named("node", missing));
 			}
 
 			const second = secondArgument ?? ownNode;

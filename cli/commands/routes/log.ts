@@ -1,4 +1,4 @@
-import { type Client, isClientError, isHttpStatus } from "../../../client/index.ts";
+import { type Client, isClientError, isHttpStatus, readJson } from "../../../client/index.ts";
 import { type LoggedRequest, loggedRequestsMax, type RequestLog } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
@@ -7,6 +7,7 @@ import { parseRouteAddress } from "../../../lib/routes/index.ts";
 import { logNotices } from "../../../lib/routes/log-notices.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { allServices } from "../../input/hidden-entries.ts";
 import { oneLine } from "../../output/columns.ts";
 import { catchStopSignals } from "../../signals.ts";
 
@@ -39,10 +40,11 @@ export const routesLog = simpleCommand({
 			? (requests) => io.stdout(requests.map((each) => `${JSON.stringify(each)}\n`).join(""))
 			: createTablePrinter(io, showsHost);
 
-		return withClient(values, io, async (client) => {
-			const first = await client.consumers
-				.requests({ address, ...(values.follow && { follow: true, limit: backlogMax }) })
-				.catch(rethrowRequestLogError);
+		return withClient(values, io, async (client, _read, hidden) => {
+			const query = { address, ...(values.follow && { follow: true, limit: backlogMax }) };
+			const listed = await readJson<RequestLog>(client, "/v1/disco/requests", {}, query).catch(rethrowRequestLogError);
+			const first = listed.value;
+			if (first.Requests.length === 0 && !values.follow) await hidden.refuse(listed, allServices);
 
 			for (const notice of logNotices(first)) io.stderr(`${oneLine(notice)}\n`);
 			print(first.Requests);

@@ -5,6 +5,7 @@ import { routeKeys } from "../../../lib/routes/index.ts";
 import { decodeText, showInvisible } from "../../../lib/text/index.ts";
 import { type Command, commandGroup, isHelp, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { keysBelow } from "../../input/hidden-entries.ts";
 
 const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
@@ -22,11 +23,12 @@ const listCommand = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "no arguments");
 
-		const { value: pairs } = await withClient(values, io, ({ kv }) => kv.list(routeKeys.options));
-		if (pairs.length === 0)
-			io.stdout(
-				"No option sets yet, or the token lacks permission to read them. Add one: disco routes options set home allow=lan\n",
-			);
+		const pairs = await withClient(values, io, async ({ kv }, _read, hidden) => {
+			const stored = await kv.list(routeKeys.options);
+			if (stored.value.length === 0) await hidden.refuse(stored, keysBelow(routeKeys.options));
+			return stored.value;
+		});
+		if (pairs.length === 0) io.stdout("No option sets yet. Add one: disco routes options set home allow=lan\n");
 
 		let exitCode = 0;
 		for (const pair of pairs) {

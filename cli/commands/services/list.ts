@@ -1,7 +1,9 @@
-import type { AgentCheck } from "../../../lib/api/index.ts";
+import { readJson } from "../../../client/index.ts";
+import type { AgentCheck, AgentService } from "../../../lib/api/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { allServices } from "../../input/hidden-entries.ts";
 import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
@@ -18,11 +20,17 @@ datacenter.`,
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
 
-		const { services, checks, address } = await withClient(values, io, async ({ agent }) => ({
-			services: Object.values(await agent.services()),
-			checks: Object.values(await agent.checks()),
-			address: (await agent.self()).Member.Addr,
-		}));
+		const { services, checks, address } = await withClient(values, io, async (client, _read, hidden) => {
+			const listed = await readJson<Readonly<Record<string, AgentService>>>(client, "/v1/agent/services");
+			const services = Object.values(listed.value);
+			if (services.length === 0) await hidden.refuse(listed, allServices);
+
+			return {
+				services,
+				checks: Object.values(await client.agent.checks()),
+				address: (await client.agent.self()).Member.Addr,
+			};
+		});
 
 		const found = services
 			.map((service) => ({

@@ -11,6 +11,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { withClient } from "../../input/client-flags.ts";
+import { allNodes, allServices, type HiddenEntries, named } from "../../input/hidden-entries.ts";
 import { jsonText } from "../../output/format.ts";
 import { describeMissingService } from "../../output/unknown-service.ts";
 import { outputWidth, wrapWithLabel } from "../../output/wrap.ts";
@@ -48,9 +49,9 @@ export function showServices(
 	const width = outputWidth(io);
 	const warn = (text: string) => io.stderr(wrapWithLabel("Warning: ", text, width));
 
-	return withClient(values, io, async (client, read) => {
+	return withClient(values, io, async (client, read, hidden) => {
 		if (name === undefined) {
-			const { counts, isFiltered } = await readCounts(client, read);
+			const { counts, isFiltered } = await readCounts(client, read, hidden);
 			const { lost, withRoutes } = await readContext(client, warn);
 			const services = buildServiceRows(counts, lost).map(withRoutes);
 
@@ -61,7 +62,8 @@ export function showServices(
 			return 0;
 		}
 
-		const { value: entries, filteredByAcls } = await client.health.service(name, read);
+		const found = await client.health.service(name, read);
+		const { value: entries, filteredByAcls } = found;
 		const context = await readContext(client, warn);
 
 		// Service names are case-insensitive in the catalog, so use the spelling with which the service was registered.
@@ -70,6 +72,7 @@ export function showServices(
 		const row = buildRowFromInstances(canonicalName, entries, lost);
 
 		if (row === undefined) {
+			await hidden.refuse(found, named("service", name), allNodes);
 			// `missingReason` is undefined if the service is in the catalog. Its instances must then be hidden by ACLs.
 			const missingReason = await describeMissingService(client, name, { read, fallbackAdvice });
 			throw new DiscoError(
@@ -105,15 +108,20 @@ function buildRowFromInstances(
 async function readCounts(
 	client: Client,
 	read: ReadOptions,
+	hidden: HiddenEntries,
 ): Promise<{ readonly counts: readonly ServiceCounts[]; readonly isFiltered: boolean }> {
-	const { value, filteredByAcls } = await client.summaries.briefServices(read);
+	const listed = await client.summaries.briefServices(read);
+	const { value, filteredByAcls } = listed;
 	const summaries = value.filter(isUserService);
 	const counts = hasInstanceCounts(summaries)
 		? summaries
 		: await mapConcurrently(summaries, async ({ Name }) =>
 				summarizeService(Name, (await client.health.service(Name, read)).value),
 			);
-	return { counts: counts.filter(({ InstanceCount }) => InstanceCount > 0), isFiltered: filteredByAcls === true };
+
+	const withInstances = counts.filter(({ InstanceCount }) => InstanceCount > 0);
+	if (withInstances.length === 0) await hidden.refuse(listed, allServices, allNodes);
+	return { counts: withInstances, isFiltered: filteredByAcls === true };
 }
 
 /**
