@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { BriefServiceSummary, RouteReport, Verdict } from "../../lib/api/index.ts";
 import type { Facts } from "../../lib/api/verdict/facts.ts";
+import { healthy, member, server, serverMember } from "../../lib/api/verdict/testing/facts.ts";
 import { describeStatus, judge } from "./status.ts";
 
 /** Returns the facts of a service whose first `deadCount` instances fail their checks. */
@@ -29,6 +30,11 @@ function replacing(...ids: string[]) {
 	return new Map([["shop", { Author: "ci", Since: "2026-01-01T00:00:00Z", Pending: { "web@n1": ids }, Starting }]]);
 }
 
+/** Returns the facts of a cluster whose client `m2` announces these tokens as rejected. */
+function withRejected(names: string, status = 1): Partial<Facts> {
+	return { members: [...healthy.members, member("m2", { status, tags: { disco_rejected: names } })] };
+}
+
 const scenarios: Readonly<Record<string, () => Verdict>> = {
 	"one replica of three is dead": () => judge(withDead("shop", 1, 3)),
 	"all three replicas are dead": () => judge(withDead("shop", 3, 3)),
@@ -39,6 +45,13 @@ const scenarios: Readonly<Record<string, () => Verdict>> = {
 		judge({ deployments: replacing() }, [notListening]),
 	"a route does not listen in a later deployment": () =>
 		judge({ runningDeployments: replacing("3f9a1c2b4d5e") }, [notListening]),
+	"the tokens of a client in a secure cluster were deleted": () => judge(withRejected("issued,dns")),
+	"the tokens of the only server of a secure cluster were deleted": () =>
+		judge({ members: [serverMember("n1", 1, { disco_rejected: "issued,dns" })], servers: [server("n1")] }),
+	"an agent's DNS token was deleted": () => judge(withRejected("dns")),
+	"an agent's configured tokens have expired": () => judge(withRejected("agent,default")),
+	"a newer agent announces another kind of rejected token": () => judge(withRejected("future")),
+	"an agent with rejected tokens has left": () => judge(withRejected("issued,dns", 3)),
 };
 
 test("the levels of the status match their golden file", async () => {

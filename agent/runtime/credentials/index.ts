@@ -19,3 +19,4 @@ export { reportUses } from "./report-uses.ts";
 export { serveJoin } from "./serve-join.ts";
 export { openTokensFile } from "./tokens-file.ts";
 export { fileRenewalAdvice, serverRenewalAdvice, watchCertificates } from "./watch-certificates.ts";
+export { watchOwnTokens } from "./watch-own-tokens.ts";

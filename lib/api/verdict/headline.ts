@@ -23,6 +23,7 @@ const kinds: readonly ProblemKind[] = [
 	[["server-lost"], "a server is lost", "servers are lost"],
 	[["server-failed"], "a server has failed", "servers have failed"],
 	[["member-failed"], "an agent has failed", "agents have failed"],
+	[["agent-token-rejected"], "an agent's token is rejected", "agents have rejected tokens"],
 	[["balancer-missing"], "no balancer is reporting"],
 	[["port-in-use", "balancer-down", "balancer-not-ready"], "a balancer is not working"],
 	[["service-down"], "a service is down", "services are down"],
