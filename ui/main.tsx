@@ -2,7 +2,7 @@ import { computed } from "@preact/signals";
 import { render } from "preact";
 import { followLogin, loginChoice } from "./api/login.ts";
 import { liveServices, StatusLoader } from "./api/situation.ts";
-import { isAnonymous, loginGeneration } from "./api/token.ts";
+import { followOtherTabs, hasLoginEnded, isAnonymous, loginGeneration, wasTokenRejected } from "./api/token.ts";
 import { followVersion } from "./api/version-check.ts";
 import { DialogHost } from "./components/dialog.tsx";
 import { Notices, notify } from "./components/notices.tsx";
@@ -29,9 +29,11 @@ const screen = computed(() => {
 });
 
 function App() {
+	if (hasLoginEnded.value) return null;
+
 	const { datacenter, section: sectionPath, path } = currentPage.value;
 	const section = sectionPath === "" ? sections[0] : sections.find((each) => each.path === sectionPath);
-	// Components with this key are remounted, and so discard their data, when the token or the datacenter changes.
+	// Components with this key are remounted, and so discard their data, when the permissions or the datacenter change.
 	const viewKey = `${loginGeneration.value}/${datacenter}`;
 
 	return (
@@ -67,7 +69,9 @@ function NotFoundPage() {
 addDatacenterToUrl(sections.map(({ path }) => path));
 interceptLinks();
 followVersion();
-followLogin(() => notify("The token is no longer valid. Log in again."));
+followLogin();
+followOtherTabs();
+if (wasTokenRejected) notify("The token is no longer valid. Log in again.");
 installShortcuts();
 loadSectionsWhenIdle();
 

@@ -75,7 +75,7 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 	await new Promise<void>((resolve) => proxy.listen(0, host, resolve));
 	const root = `http://${host}:${(proxy.address() as AddressInfo).port}${prefix}/`;
 	const browser = await chromium.launch({ executablePath: "/usr/bin/chromium-headless-shell", args: ["--no-sandbox"] });
-	const page = await browser.newPage({ reducedMotion: "reduce" });
+	const page = await (await browser.newContext({ reducedMotion: "reduce" })).newPage();
 
 	// With this timeout, a missing element fails with its name instead of running into the test's timeout.
 	page.setDefaultTimeout(30_000);

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { Consumer } from "../../lib/api/index.ts";
-import { isVisible, type Live, notLoaded, pause, toFailure } from "./live.ts";
+import { isVisible, type Live, notLoaded, pause, withFailure } from "./live.ts";
 import { fetchJson, type JsonResponse } from "./request.ts";
 
 /** Something that clients can depend on: a service, a node, a key, or all keys that begin with a prefix. */
@@ -50,8 +50,7 @@ export function usePolled<T>(read: (signal: AbortSignal) => Promise<JsonResponse
 					state.value = { value, isPartial, failure: undefined, readAt: new Date() };
 				} catch (error) {
 					if (controller.signal.aborted) return;
-					const since = state.peek().failure?.since ?? new Date();
-					state.value = { ...state.peek(), failure: toFailure(error, since) };
+					state.value = withFailure(state.peek(), error);
 				}
 
 				const slowMs = Math.min(slowFactor * (performance.now() - startMs), slowPollMsMax);

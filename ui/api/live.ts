@@ -2,9 +2,9 @@ import { type ReadonlySignal, signal, useComputed, useSignal } from "@preact/sig
 import { useEffect } from "preact/hooks";
 import { openChanges } from "./changes.ts";
 import type { Watched } from "./event-stream.ts";
-import { StatusError } from "./request.ts";
+import { isDenial, StatusError } from "./request.ts";
 
-/** Data that a page keeps up to date. During a failure, the last value is kept. */
+/** Data that a page keeps up to date. During a failure other than a denial, the last value is kept. */
 export interface Live<T> {
 	readonly value: T | undefined;
 	readonly failure: Failure | undefined;
@@ -89,11 +89,10 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 		};
 
 		const fail = (error: unknown) => {
-			const failure = toFailure(error, state.peek().failure?.since ?? new Date());
 			// If updates were arriving until this failure, the value was correct up to the moment of the failure.
-			const readAt = isUpToDate ? failure.since : state.peek().readAt;
+			const readAt = isUpToDate ? new Date() : state.peek().readAt;
 			isUpToDate = false;
-			state.value = { ...state.peek(), failure, readAt };
+			state.value = withFailure({ ...state.peek(), readAt }, error);
 		};
 
 		void followWithRetries(follow, { show, fail }, controller.signal);
@@ -169,7 +168,12 @@ export function pause(ms: number): Promise<void> {
 	return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-export function toFailure(error: unknown, since: Date): Failure {
+/** Returns the state after a failed read. A denial removes the value, because the token may no longer see it. */
+export function withFailure<T>(live: Live<T>, error: unknown): Live<T> {
+	return { ...(isDenial(error) ? notLoaded : live), failure: toFailure(error, live.failure?.since ?? new Date()) };
+}
+
+function toFailure(error: unknown, since: Date): Failure {
 	if (error instanceof StatusError) return { message: error.message, status: error.status, since };
 	return { message: "No connection to the agent", status: 0, since };
 }

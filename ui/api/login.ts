@@ -1,7 +1,14 @@
-import { effect, signal } from "@preact/signals";
+import { signal } from "@preact/signals";
 import type { AclToken } from "../../lib/api/index.ts";
-import { request, StatusError } from "./request.ts";
-import { logOut, token } from "./token.ts";
+import { currentPage } from "../router.ts";
+import { settings } from "../settings.ts";
+import { isVisible } from "./live.ts";
+import { isDenial, isUnknownToken, request, unknownTokenCount } from "./request.ts";
+import { discardLoadedData, dropRejectedToken, token, wasTokenRejected } from "./token.ts";
+
+const checkMs = 3_000;
+/** The interval in a hidden tab, and after the agent has refused the check. */
+const slowCheckMs = 60_000;
 
 /** The name of the current token: its description, or the start of its ID. */
 export const tokenName = signal("");
@@ -10,7 +17,7 @@ export const tokenName = signal("");
  * The user's choice about the login page: `open` after asking to log in, and `skipped` after leaving the page without
  * logging in. If it is undefined, the UI decides whether to show the page.
  */
-export const loginChoice = signal<"open" | "skipped" | undefined>(undefined);
+export const loginChoice = signal<"open" | "skipped" | undefined>(wasTokenRejected ? "open" : undefined);
 
 export function openLogin(): void {
 	loginChoice.value = "open";
@@ -22,23 +29,52 @@ export async function readToken(secret: string): Promise<AclToken> {
 	return (await response.json()) as AclToken;
 }
 
-/** Keeps `tokenName` current. If the token was deleted or has expired, logs out and calls `onExpired`. */
-export function followLogin(onExpired: () => void): void {
-	effect(() => {
-		const secret = token.value;
-		tokenName.value = "";
-		if (secret !== "") void loadTokenName(secret, onExpired);
-	});
+/**
+ * Checks the token regularly, and when the agent reports it as unknown. If it was deleted or has expired, the login ends. If its permissions
+ * have changed, the pages read their data again. Also keeps `tokenName` current.
+ */
+export function followLogin(): void {
+	let known: { readonly secret: string; readonly grants: string | null } | undefined;
+	let timer: ReturnType<typeof setTimeout> | undefined;
+	let isChecking = false;
+
+	async function check(): Promise<void> {
+		const secret = token.peek();
+		if (isChecking || (secret === "" && !settings.acls)) return;
+
+		isChecking = true;
+		clearTimeout(timer);
+		let pauseMs = isVisible.peek() ? checkMs : slowCheckMs;
+		try {
+			const response = await requestOwnToken();
+			const { Description: description, AccessorID: id } = (await response.json()) as AclToken;
+			const grants = response.headers.get("X-Disco-Grants");
+			if (known?.secret === secret && known.grants !== grants) discardLoadedData();
+			known = { secret, grants };
+			if (secret !== "") tokenName.value = description || `Token ${id.slice(0, 8)}`;
+		} catch (error) {
+			// Any other error leaves the login as it is. The page reports an agent that cannot be reached.
+			if (secret !== "" && isUnknownToken(error)) dropRejectedToken();
+			if (isDenial(error) || !settings.acls) pauseMs = slowCheckMs;
+		}
+
+		isChecking = false;
+		timer = setTimeout(() => void check(), token.peek() === secret ? pauseMs : 0);
+	}
+
+	for (const trigger of [token, isVisible, unknownTokenCount]) trigger.subscribe(() => void check());
 }
 
-async function loadTokenName(secret: string, onExpired: () => void): Promise<void> {
+/** Reads the current token. A local token exists in one datacenter only, so this also tries the one on the page. */
+async function requestOwnToken(): Promise<Response> {
+	const requestIn = (datacenter: string) =>
+		request("v1/acl/token/self?grants", AbortSignal.timeout(10_000), {}, { datacenter });
+
 	try {
-		const { Description: description, AccessorID: id } = await readToken(secret);
-		if (token.peek() === secret) tokenName.value = description || `Token ${id.slice(0, 8)}`;
+		return await requestIn(settings.datacenter);
 	} catch (error) {
-		// Only a 403 means that the token is invalid. Keep the token after other errors, or if it has been replaced since.
-		if (!(error instanceof StatusError) || error.status !== 403 || token.peek() !== secret) return;
-		logOut();
-		onExpired();
+		const { datacenter } = currentPage.peek();
+		if (datacenter === settings.datacenter || !isUnknownToken(error)) throw error;
+		return requestIn(datacenter);
 	}
 }

@@ -1,6 +1,8 @@
+import { signal as createSignal } from "@preact/signals";
+import { uncheckedTokenText } from "../../lib/api/matched-texts.ts";
 import { currentPage } from "../router.ts";
 import { root, settings } from "../settings.ts";
-import { token } from "./token.ts";
+import { hasLoginEnded, token } from "./token.ts";
 
 /** A response with an error status. The message is the response body. */
 export class StatusError extends Error {
@@ -14,6 +16,19 @@ export class StatusError extends Error {
 		this.index = index;
 	}
 }
+
+/** Returns whether the agent has refused a request. A server without a leader may only be unable to check the token. */
+export function isDenial(error: unknown): error is StatusError {
+	return error instanceof StatusError && error.status === 403 && !error.message.includes(uncheckedTokenText);
+}
+
+/** Returns whether an error is Consul's response to an unknown token, which it also sends for an unknown policy. */
+export function isUnknownToken(error: unknown): boolean {
+	return isDenial(error) && error.message.includes("ACL not found");
+}
+
+/** Counts the responses that may mean that the token no longer exists. */
+export const unknownTokenCount = createSignal(0);
 
 /** Returns the message to show to the user for a failed request. */
 export function describeError(error: unknown): string {
@@ -72,20 +87,26 @@ export async function request(
 	path: string,
 	signal: AbortSignal,
 	headers: Readonly<Record<string, string>>,
-	options: Pick<RequestInit, "method" | "body"> = {},
+	options: Pick<RequestInit, "method" | "body"> & { readonly datacenter?: string } = {},
 ): Promise<Response> {
+	// An action with several steps must not continue after a logout.
+	if (hasLoginEnded.peek()) throw new Error("The login has ended.");
+
 	const url = new URL(path, root);
-	const { datacenter } = currentPage.peek();
+	const { datacenter = currentPage.peek().datacenter, ...init } = options;
 	if (datacenter !== settings.datacenter) url.searchParams.set("dc", datacenter);
 
 	const credentials = token.peek() === "" ? {} : { "X-Consul-Token": token.peek() };
 	const allHeaders = { "X-Disco-Client": "disco-ui", ...credentials, ...headers };
-	const response = await fetch(url, { ...options, headers: allHeaders, signal });
+	// Without `no-store`, the browser would keep the responses on its disk after a logout.
+	const response = await fetch(url, { ...init, cache: "no-store", headers: allHeaders, signal });
 	if (response.ok) return response;
 
 	const text = (await response.text()).trim().slice(0, errorTextMax);
 	const message = text || `The agent returned status ${response.status}`;
-	throw new StatusError(response.status, message, parseIndex(response));
+	const error = new StatusError(response.status, message, parseIndex(response));
+	if (isUnknownToken(error)) unknownTokenCount.value = unknownTokenCount.peek() + 1;
+	throw error;
 }
 
 function parseIndex({ headers }: Response): number {

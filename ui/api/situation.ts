@@ -4,7 +4,7 @@ import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from 
 import type { State } from "../health.ts";
 import { buildRouteStates, buildServiceStates, findLostServers } from "../situation.ts";
 import { usePolled } from "./consumers.ts";
-import { interruption, isVisible, type Live, notLoaded, toFailure } from "./live.ts";
+import { interruption, isVisible, type Live, notLoaded, withFailure } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
 import { fetchJson, type JsonResponse } from "./request.ts";
 import { isAnonymous } from "./token.ts";
@@ -77,7 +77,7 @@ async function refreshVerdict(abortSignal: AbortSignal): Promise<void> {
 		const { value, isPartial } = await readVerdict(abortSignal);
 		liveVerdict.value = { value, isPartial, failure: undefined, readAt: new Date() };
 	} catch (error) {
-		if (!abortSignal.aborted) liveVerdict.value = { ...liveVerdict.peek(), failure: toFailure(error, new Date()) };
+		if (!abortSignal.aborted) liveVerdict.value = withFailure(liveVerdict.peek(), error);
 	}
 }
 

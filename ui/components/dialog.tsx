@@ -1,9 +1,15 @@
 import { signal } from "@preact/signals";
 import { type ComponentChildren, Fragment } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { loginGeneration } from "../api/token.ts";
 
 const currentDialog = signal<ComponentChildren>(undefined);
 let dialogCount = 0;
+
+// A dialog can show data that the token may no longer read.
+loginGeneration.subscribe(() => {
+	currentDialog.value = undefined;
+});
 
 /** Shows a `Dialog` above the page. It replaces the one that is open. */
 export function showDialog(dialog: ComponentChildren): void {

@@ -1,4 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
+import { sha256 } from "../../../../lib/node/index.ts";
 import type { AclEndpoints, AclTokenFilter } from "../../../endpoints/index.ts";
 import { toTokenInput } from "../../../endpoints/index.ts";
 import { withPolicyHashes } from "../../../security/authorization/index.ts";
@@ -99,9 +100,24 @@ async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints)
 
 /** Returns the caller's own token. Consul ignores `?expanded` here. */
 async function readSelf(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	if (request.query.has("grants")) return readSelfWithGrants(request, acl);
+
 	const result = await acl.ownToken(readOptions(request));
 	if (result.value === undefined) throw aclNotFound();
 	return json(tokenToJson(result.value), indexHeaders(result));
+}
+
+/**
+ * Adds `X-Disco-Grants`, which changes whenever the token, one of its roles or one of their policies does. The web UI
+ * needs it, because a stream reports no change when only the permissions have changed.
+ */
+async function readSelfWithGrants(request: ApiRequest, acl: AclEndpoints): Promise<Reply> {
+	const result = await acl.expandedToken(undefined, readOptions(request));
+	if (result.value === undefined) throw aclNotFound();
+
+	const { token, roles, policies } = result.value;
+	const indexes = [token, ...roles, ...policies].map(({ modifyIndex }) => modifyIndex).sort((a, b) => a - b);
+	return json(tokenToJson(token), { ...indexHeaders(result), "X-Disco-Grants": sha256(indexes.join()) });
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

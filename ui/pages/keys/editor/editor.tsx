@@ -2,6 +2,7 @@ import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { checkSyntax, type KeyValue, writeKey } from "../../../api/keys.ts";
 import { describeError } from "../../../api/request.ts";
+import { hasLoginEnded } from "../../../api/token.ts";
 import { confirmAction } from "../../../components/action.tsx";
 import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
@@ -36,9 +37,9 @@ interface Draft {
  */
 const drafts = new Map<string, Draft>();
 
-// Make the browser ask for confirmation before it closes a tab with unsaved drafts.
+// Make the browser ask for confirmation before it closes a tab with unsaved drafts. They do not outlive a login.
 addEventListener("beforeunload", (event) => {
-	if (drafts.size > 0) event.preventDefault();
+	if (drafts.size > 0 && !hasLoginEnded.peek()) event.preventDefault();
 });
 
 /** Edits a value. If someone else saves in the meantime, shows their change and offers to merge it. */
