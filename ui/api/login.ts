@@ -30,8 +30,8 @@ export async function readToken(secret: string): Promise<AclToken> {
 }
 
 /**
- * Checks the token regularly, and when the agent reports it as unknown. If it was deleted or has expired, the login ends. If its permissions
- * have changed, the pages read their data again. Also keeps `tokenName` current.
+ * Checks the token regularly, and when the agent reports it as unknown. If it was deleted or has expired, the login
+ * ends. If its permissions have changed, the pages read their data again. Also keeps `tokenName` current.
  */
 export function followLogin(): void {
 	let known: { readonly secret: string; readonly grants: string | null } | undefined;

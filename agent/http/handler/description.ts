@@ -42,6 +42,7 @@ export const parameters = {
 		"response format, such as text (health) or prometheus (metrics). For a snapshot, use consul, or consul-before-join if the agents will join the Consul servers later",
 	],
 	global: ["flag", "include all datacenters"],
+	grants: ["flag", "add the header X-Disco-Grants, which changes with the permissions of the token"],
 	hash: ["string", "wait until the content's hash differs from this one"],
 	hold: ["flag", "respond to a renewal only when the next one is due"],
 	id: ["string", "ID of the server"],

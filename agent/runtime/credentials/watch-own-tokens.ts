@@ -22,8 +22,8 @@ interface Dependencies {
 
 /**
  * Asks the leader whether this agent's own tokens exist, and announces the missing ones in a gossip tag, because an
- * agent without tokens cannot report anything else. A token counts as rejected if it is missing twice in a row. A failed
- * request changes nothing. Returns a function that stops the checks.
+ * agent without tokens cannot report anything else. A token counts as rejected if it is missing twice in a row. A
+ * failed request changes nothing. Returns a function that stops the checks.
  */
 export function watchOwnTokens(deps: Dependencies): () => void {
 	const { acl, setTag, activity, logger } = deps;

@@ -57,7 +57,7 @@ export const aclTokenRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/acl/token/self",
-		about: { GET: { summary: "Read the caller's own token", query: ["blocking"] } },
+		about: { GET: { summary: "Read the caller's own token", query: ["blocking", "grants"] } },
 		methods: { GET: aclOperation("ownToken", readSelf) },
 	},
 ];
