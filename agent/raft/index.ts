@@ -24,6 +24,7 @@ export { MemoryLog } from "./memory-log.ts";
 export { paced } from "./paced.ts";
 export { type ClusterView, RaftLog, type RaftLogOptions } from "./raft-log.ts";
 export type { RaftTransport, StateStream } from "./raft-transport.ts";
+export { countRecoveries } from "./recovery-terms.ts";
 export type { Committed, ForeignSnapshot, LogState, ReplicatedLog, StateMachine } from "./replicated-log.ts";
 export { entrySizeBytesMax, pendingBytesMax, pendingProposalsMax } from "./replicated-log.ts";
 export { serveRaftStream } from "./serve-stream.ts";

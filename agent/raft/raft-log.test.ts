@@ -1,7 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { type DiskOperation, FakeClock, FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
 import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
-import { RaftLog, type RaftLogOptions, type RaftTransport, type StateMachine } from "./index.ts";
+import {
+	countRecoveries,
+	RaftLog,
+	type RaftLogOptions,
+	type RaftTransport,
+	type StateMachine,
+	writeHardState,
+} from "./index.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const timings = {
@@ -541,21 +548,20 @@ describe("the log of several servers", () => {
 		for (const id of ["a", "b"]) expect(servers.texts(id)).toEqual(["x", "y"]);
 	});
 
-	it("counts the recoveries in the configuration, which servers that join later get too", async () => {
+	it("counts the recoveries in the term, also on servers that have read peers.json less often or join later", async () => {
 		const servers = new Servers();
-		const countOf = (id: string) => servers.logs.get(id)?.cluster().configuration.recoveryCount;
+		const countOf = (id: string) => countRecoveries(servers.logs.get(id)?.state().term ?? Number.NaN);
 		await servers.cluster(["a", "b", "c"]);
-		expect(countOf("a")).toBeUndefined();
+		expect(countOf("a")).toBe(0);
 
 		await servers.recover(["a"], ["a", "b"]);
-		await servers.recover(["a"], ["a", "b"]);
-		expect(countOf("a")).toBe(1);
-
-		await servers.recover(["a"], ["a"]);
+		await servers.recover(["a", "b"], ["a", "b"]);
 		await servers.start("d");
 		const leader = await servers.leader();
+		await servers.during(leader.barrier());
 		await servers.during(leader.changeConfiguration({ kind: "add-voter", id: "d", address: "d:8300" }));
-		expect([countOf("a"), countOf("d")]).toEqual([2, 2]);
+		await servers.clock.advanceAsync(1_000);
+		expect(["a", "b", "d"].map(countOf)).toEqual([2, 2, 2]);
 	});
 
 	it("peers.json may list a server that has lost its data", async () => {
@@ -571,6 +577,24 @@ describe("the log of several servers", () => {
 		expect(servers.texts("b")).toEqual(["x", "y"]);
 	});
 
+	it("peers.json works with two servers if the one with the newer log runs a version that ignores the recovery", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(["a", "b", "c"]);
+		const [ahead = "", behind = ""] = [...servers.logs].flatMap(([id, log]) => (log === leader ? [] : [id]));
+		servers.down.add(behind);
+		await servers.during(leader.propose(bytes("x")));
+		const { term } = leader.state();
+		servers.down.clear();
+
+		await servers.recover([ahead, behind], [ahead, behind]);
+		await servers.logs.get(ahead)?.close();
+		await writeHardState(servers.disks.get(ahead) as FakeDisk, "raft", { term, votedFor: ahead });
+		await servers.start(ahead);
+		await servers.during((await servers.leader()).propose(bytes("y")));
+		await servers.clock.advanceAsync(1_000);
+		expect(servers.texts(behind)).toEqual(["x", "y"]);
+	});
+
 	it("a server that alone gets peers.json follows a leader that has no snapshot yet", async () => {
 		const servers = new Servers();
 		const leader = await servers.cluster(["a", "b", "c"]);
@@ -581,9 +605,9 @@ describe("the log of several servers", () => {
 		await servers.disks
 			.get(id)
 			?.writeAtomic("raft/peers.json", bytes(JSON.stringify(leader.cluster().configuration.servers)));
-		await servers.start(id);
 		await servers.during(leader.propose(bytes("y")));
-		await servers.clock.advanceAsync(3_000);
+		await servers.start(id);
+		await servers.clock.advanceAsync(10_000);
 		expect(servers.texts(id)).toEqual(["x", "y"]);
 	});
 

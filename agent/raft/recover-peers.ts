@@ -1,13 +1,8 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { assertValidConfiguration, type Configuration, type Peer, type Restored, type Server } from "./core/index.ts";
+import { assertValidConfiguration, type Configuration, type Peer, type Restored } from "./core/index.ts";
 import { isNewerData } from "./log-errors.ts";
-import {
-	newestConfiguration,
-	type RaftStore,
-	type SnapshotHead,
-	type StoredSnapshot,
-	type StoreOptions,
-} from "./raft-store.ts";
+import type { RaftStore, SnapshotHead, StoredSnapshot, StoreOptions } from "./raft-store.ts";
+import { termAfterRecovery } from "./recovery-terms.ts";
 import type { StateMachine } from "./replicated-log.ts";
 import { type AssembledSnapshot, RestoreAssembler } from "./restore-entries.ts";
 
@@ -37,7 +32,7 @@ export async function recoverPeers<Result>(
 	const content = await disk.read(path);
 	if (content === undefined) return opened;
 
-	const { servers } = parsePeers(path, new TextDecoder().decode(content));
+	const configuration = parsePeers(path, new TextDecoder().decode(content));
 	const { store, restored, snapshot } = opened;
 	const last = restored.entries.at(-1) ?? restored.snapshot;
 	if (last === undefined)
@@ -66,32 +61,24 @@ export async function recoverPeers<Result>(
 
 	machine.serversReplaced?.(
 		last.index + indexOffset,
-		servers.map(({ id }) => id),
+		configuration.servers.map(({ id }) => id),
 	);
 
 	const head: SnapshotHead = {
 		index: last.index,
 		term: last.term,
-		configuration: { servers, recoveryCount: countRecoveries(opened, servers) },
+		configuration,
 		configurationIndex: last.index,
 		indexOffset,
 	};
 	await store.recoverSnapshot(head, machine.snapshot());
-	// The operator has declared this log complete, so store a state without `isCatchingUp`. The vote for itself keeps
-	// this server from voting a second time in its current term.
-	await store.saveHardState({ term: restored.hardState.term, votedFor: options.self.id, isRecovering: true });
+	// The operator has declared this log complete, so store a state without `isCatchingUp`.
+	const term = termAfterRecovery(restored.hardState.term);
+	await store.saveHardState({ term, votedFor: options.self.id, isRecovering: true });
 
 	await disk.remove(path);
 	await store.close();
 	return reopen();
-}
-
-/** Returns the new `recoveryCount`. Repeating an unfinished recovery with the same servers does not count again. */
-function countRecoveries({ restored, snapshot }: OpenedStore, servers: readonly Server[]): number {
-	const { servers: previous = [], recoveryCount = 0 } = newestConfiguration(snapshot?.head, restored.entries) ?? {};
-	const givesUpMore = previous.some(({ id }) => !servers.some((each) => each.id === id));
-	const isRepeated = recoveryCount > 0 && restored.entries.length === 0 && !givesUpMore;
-	return isRepeated ? recoveryCount : recoveryCount + 1;
 }
 
 /** Returns false for a snapshot that the running cluster rejected too, and that therefore never changed the state. */

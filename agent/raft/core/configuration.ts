@@ -28,7 +28,7 @@ export function isVoter(configuration: Configuration, id: string): boolean {
 
 /** Returns the configuration after the change. Fails with `CONFIGURATION_INVALID`. */
 export function applyConfigurationChange(configuration: Configuration, change: ConfigurationChange): Configuration {
-	const next = { ...configuration, servers: applyChangeToServers(configuration.servers, change) };
+	const next = { servers: applyChangeToServers(configuration.servers, change) };
 	assertValidConfiguration(next);
 	return next;
 }

@@ -164,7 +164,8 @@ function isOtherLeaderRuledOut({ votes, votedFor, term, options: { self } }: Raf
 }
 
 function buildVoteResponse(state: RaftState, granted: boolean): Response {
-	const needsAllVoters = state.isCatchingUp || state.isRecovering;
+	// Two voters must agree anyway, and `isUnanimous` would treat a recovering one as having lost its data.
+	const needsAllVoters = state.isCatchingUp || (state.isRecovering && voterCount(state) > 2);
 	return { ...buildResponse(state, granted), ...(needsAllVoters ? { isCatchingUp: true } : {}) };
 }
 

@@ -8,11 +8,6 @@ export interface Server {
 
 export interface Configuration {
 	readonly servers: readonly Server[];
-	/**
-	 * The number of recoveries with `peers.json` in this log's history; absent for none. It tells the servers that have
-	 * continued from those that were given up.
-	 */
-	readonly recoveryCount?: number;
 }
 
 /**

@@ -105,9 +105,6 @@ describe("the recorded bytes", () => {
 			{ id: "id-2", address: "10.1.2.4:8300", voter: false },
 		]);
 		expect(toHex(encodeConfiguration(configuration))).toBe(vectors.configuration.hex);
-
-		const recovered = { ...configuration, recoveryCount: 2 };
-		expect(decodeConfiguration(encodeConfiguration(recovered))).toEqual(recovered);
 	});
 });
 

@@ -8,7 +8,6 @@ import {
 	wireConfiguration,
 	wirePreVoteRequest,
 	wirePreVoteResponse,
-	wireRecoveredConfiguration,
 	wireSnapshotRequest,
 	wireSnapshotResponse,
 	wireTimeoutNow,
@@ -263,20 +262,18 @@ function decodeSender({ ID }: { readonly ID: Uint8Array | null }): Pick<Response
 }
 
 /** Encodes a configuration. `Suffrage` is 0 for a voter and 1 for a non-voter. */
-export function encodeConfiguration({ servers, recoveryCount }: Configuration): Uint8Array {
-	const Servers = servers.map(({ id, address, voter }) => ({ Suffrage: voter ? 0 : 1, ID: id, Address: address }));
-	return recoveryCount === undefined
-		? encode(wireConfiguration, { Servers })
-		: encode(wireRecoveredConfiguration, { Servers, RecoveryCount: recoveryCount });
+export function encodeConfiguration({ servers }: Configuration): Uint8Array {
+	return encode(wireConfiguration, {
+		Servers: servers.map(({ id, address, voter }) => ({ Suffrage: voter ? 0 : 1, ID: id, Address: address })),
+	});
 }
 
 /** Decodes a configuration. Treats servers in the obsolete "staging" state (2) as non-voters. */
 export function decodeConfiguration(encoded: Uint8Array | null): Configuration {
 	if (encoded === null) throw malformedMessage("a configuration is missing");
-	const { Servers, RecoveryCount: recoveryCount } = wireRecoveredConfiguration.read(new Reader(encoded));
+	const { Servers } = wireConfiguration.read(new Reader(encoded));
 	return {
 		servers: (Servers ?? []).map(({ Suffrage, ID, Address }) => ({ id: ID, address: Address, voter: Suffrage === 0 })),
-		...(recoveryCount === 0 ? {} : { recoveryCount }),
 	};
 }
 

@@ -67,11 +67,8 @@ export const wireTimeoutNow = struct(header);
 
 const serversMax = 1024;
 
-const configuration = { Servers: list(struct({ Suffrage: u8, ID: string, Address: string }), serversMax) };
-
-export const wireConfiguration = struct(configuration);
-
-/** The configuration of a recovered cluster. The additional field is our own, and older versions ignore it. */
-export const wireRecoveredConfiguration = struct({ ...configuration, RecoveryCount: u64 });
+export const wireConfiguration = struct({
+	Servers: list(struct({ Suffrage: u8, ID: string, Address: string }), serversMax),
+});
 
 export type WireLog = Infer<typeof wireLog>;

@@ -39,9 +39,9 @@ function setUp(
 	const parts = {
 		clusterServers: () => ["1", "2"].map((id) => ({ id, address: `10.0.0.${id}:8300`, voter: true })),
 		fetchPeerIds: async (address: string) => ids[address],
-		fetchAppliedIndex: async () => appliedIndex,
+		fetchProgress: async () => ({ term: 2, appliedIndex }),
 		lastIndex: () => 100,
-		sharesRecoveries: async ({ id }: { readonly id: string }) => id !== givenUpId,
+		hasGivenUp: (id: string) => id === givenUpId,
 		fetchPeers: async (address: string) => {
 			asked.push(address);
 			const response = peers[address];

@@ -1,11 +1,17 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { Peer, Server } from "../../raft/index.ts";
+import type { Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /** How long the result of checking a server is cached. */
 const recheckAfterMs = 10_000;
+
+/** A server's current term, and the index of the last entry that it has applied. */
+export interface LogProgress {
+	readonly term: number;
+	readonly appliedIndex: number;
+}
 
 /** Decides which servers in the gossip pool may be added to the cluster. */
 export interface Admission {
@@ -38,15 +44,12 @@ export function createAdmission(parts: {
 	readonly fetchPeers: (address: string) => Promise<readonly string[]>;
 	/** Returns the IDs of those Raft servers, or undefined if the server at this address is too old to report them. */
 	readonly fetchPeerIds: (address: string) => Promise<readonly string[] | undefined>;
-	/**
-	 * Returns the index of the last entry applied by the server at this address, or undefined if it is too old to report
-	 * it.
-	 */
-	readonly fetchAppliedIndex: (address: string) => Promise<number | undefined>;
+	/** Returns the progress of the server at this address, or undefined if it is too old to report it. */
+	readonly fetchProgress: (address: string) => Promise<LogProgress | undefined>;
 	/** Returns the index of the last entry in the cluster's log. */
 	readonly lastIndex: () => number;
-	/** Returns whether a server's log includes this cluster's last recovery. Fails if the server does not reply. */
-	readonly sharesRecoveries: (server: Peer) => Promise<boolean>;
+	/** Returns whether the cluster was recovered without the server that has this ID and term. */
+	readonly hasGivenUp: (id: string, term: number) => boolean;
 	/** Returns whether `disco cluster remove` removed the server with this ID. The server may still be running. */
 	readonly isRemoved?: (id: string) => boolean;
 	readonly clock: Clock;
@@ -56,9 +59,9 @@ export function createAdmission(parts: {
 		clusterServers,
 		fetchPeers,
 		fetchPeerIds,
-		fetchAppliedIndex,
+		fetchProgress,
 		lastIndex,
-		sharesRecoveries,
+		hasGivenUp,
 		isRemoved = () => false,
 		clock,
 		logger,
@@ -83,24 +86,26 @@ export function createAdmission(parts: {
 		try {
 			const peers = await fetchPeers(address);
 			const hasEmptyLog = peers.length === 0;
-			if (!hasEmptyLog && !(await sharesRecoveries({ id, address }))) {
-				results.set(id, { address, mayJoin: false, checkedAtMs });
-				const why = "its data is not from this cluster since its recovery. Start it with an empty data directory";
-				return logRejection(id, name, why);
-			}
-
-			const mayJoin = hasEmptyLog || ((await isFromThisCluster(address, peers)) && !(await isAhead(address)));
-			results.set(id, { address, mayJoin, checkedAtMs });
-			if (!mayJoin)
-				logRejection(
-					id,
-					name,
-					"it has the data of another cluster. Either the joining server or this server was started with an empty data directory and -bootstrap. Keep both data directories. To find out which directory has the right data, run: disco doctor",
-				);
+			const why = hasEmptyLog ? undefined : await findLogConflict(id, address, peers);
+			results.set(id, { address, mayJoin: why === undefined, checkedAtMs });
+			if (why !== undefined) logRejection(id, name, why);
 		} catch (error) {
 			results.delete(id);
 			logger.debug("a server that joined the pool is not responding yet", { server: name, error: errorMessage(error) });
 		}
+	}
+
+	/** Returns the reason why a server must not join with its log, or undefined if it may. */
+	async function findLogConflict(id: string, address: string, peers: readonly string[]): Promise<string | undefined> {
+		const foreign =
+			"it has the data of another cluster. Either the joining server or this server was started with an empty data directory and -bootstrap. Keep both data directories. To find out which directory has the right data, run: disco doctor";
+		if (!(await isFromThisCluster(address, peers))) return foreign;
+
+		const { term = 0, appliedIndex = 0 } = (await fetchProgress(address)) ?? {};
+		if (hasGivenUp(id, term)) return "the cluster was recovered without it. Start it with an empty data directory";
+		// If the server has applied entries that this cluster does not have, this cluster was started from an empty log on
+		// a server that kept its ID, and adding the other server would destroy its data.
+		return appliedIndex > lastIndex() ? foreign : undefined;
 	}
 
 	/**
@@ -115,14 +120,6 @@ export function createAdmission(parts: {
 		// Older servers report only addresses. Ignore the candidate's own address: if its machine was reinstalled, our
 		// configuration still has that address, although the log is not ours.
 		return clusterServers().some((server) => server.address !== address && peers.includes(server.address));
-	}
-
-	/**
-	 * Returns whether a server has applied entries that this cluster does not have. If so, this cluster was started from
-	 * an empty log on a server that kept its ID, and adding the other server would destroy its data.
-	 */
-	async function isAhead(address: string): Promise<boolean> {
-		return ((await fetchAppliedIndex(address)) ?? 0) > lastIndex();
 	}
 
 	function logRejection(id: string, name: string, why: string): void {

@@ -4,7 +4,14 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
 import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
-import { type Peer, RaftLog, StreamTransport, serveRaftStream, type Timings } from "../../raft/index.ts";
+import {
+	countRecoveries,
+	type Peer,
+	RaftLog,
+	StreamTransport,
+	serveRaftStream,
+	type Timings,
+} from "../../raft/index.ts";
 import type { RecoveryReport } from "../../rpc/index.ts";
 import { StateStore } from "../../state/index.ts";
 
@@ -21,7 +28,7 @@ export interface RaftEngine {
 	 * Sets the function that filters calls from other servers. It returns the reason for rejecting a call, or undefined
 	 * to accept it. Until it is set, all calls are rejected.
 	 */
-	setCallFilter(reason: (from: Peer) => string | undefined): void;
+	setCallFilter(reason: (from: Peer, term: number) => string | undefined): void;
 	/**
 	 * Sets the function that returns a server's current address. Until it is set, the addresses in the Raft configuration
 	 * are used. Those are outdated if servers were restarted at different addresses, and only a leader can update them,
@@ -95,7 +102,7 @@ export function createRaftEngine(parts: {
 	let hasLeadership = false;
 	/** The reason that was last logged for each address, so that it is not repeated. */
 	const loggedReasons = new Map<string, string>();
-	let findRejectionReason: (from: Peer) => string | undefined = () => "this server is still starting";
+	let findRejectionReason: (from: Peer, term: number) => string | undefined = () => "this server is still starting";
 	let votesAllowed = Promise.resolve();
 	let onCallFailed: (server: Peer) => void = () => undefined;
 
@@ -169,7 +176,7 @@ export function createRaftEngine(parts: {
 					const nowMs = clock.monotonicMs();
 					if (id === admitted.id && nowMs < admitted.untilMs) return log.handle(request, state);
 
-					const why = findRejectionReason(request.from);
+					const why = findRejectionReason(request.from, "term" in request ? request.term : log.state().term);
 					if (why === undefined) {
 						admitted = { id, untilMs: nowMs + callerCacheMs };
 						return log.handle(request, state);
@@ -195,8 +202,8 @@ export function createRaftEngine(parts: {
 			onCallFailed = listener;
 		},
 		reportRecoveries(callerId) {
-			const { servers, recoveryCount = 0 } = log.cluster().configuration;
-			return { id: self.id, recoveryCount, listsCaller: servers.some(({ id }) => id === callerId) };
+			const listsCaller = log.cluster().configuration.servers.some(({ id }) => id === callerId);
+			return { id: self.id, recoveryCount: countRecoveries(log.state().term), listsCaller };
 		},
 		serverIds: () =>
 			["stopped", "failed"].includes(log.state().role) ? [] : log.cluster().configuration.servers.map(({ id }) => id),

@@ -4,7 +4,7 @@ import { autopilotDefaults } from "../../datacenter/index.ts";
 import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Peer, Server } from "../../raft/index.ts";
 import { callServer, isUnknownMethod, methods, requestRecoveries } from "../../rpc/index.ts";
-import { createAdmission } from "./admission.ts";
+import { createAdmission, type LogProgress } from "./admission.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
 import { bootstrapUnlessClusterExists, type GuardedBootstrap } from "./bootstrap-alone.ts";
@@ -112,7 +112,7 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 		standsAlone: isOnlyVoter,
 		begin() {
 			engine.setAddressResolver(locator.locate);
-			engine.setCallFilter((peer) => findRejectionReason(deps, view, guard, peer));
+			engine.setCallFilter((peer, term) => findRejectionReason(deps, view, guard, { ...peer, term }));
 			// Servers that were given up must learn it before they can elect a leader among themselves.
 			engine.delayVotes(guard.askVoters());
 			engine.onCallFailed(({ id }) => guard.askIfVoter(id));
@@ -153,14 +153,15 @@ function createRaftView({ engine: { log }, servers }: Dependencies): RaftView {
 
 function openRecoveryGuard(
 	deps: Dependencies,
-	{ isRunning }: RaftView,
+	{ configuredServers }: RaftView,
 	locate: (server: Peer) => string,
 ): RecoveryGuard {
 	const { self, engine, connectAnonymously, onGivenUp, clock, logger } = deps;
 
 	return createRecoveryGuard({
 		selfId: self.id,
-		configuration: () => (isRunning() ? engine.log.cluster().configuration : { servers: [] }),
+		servers: configuredServers,
+		term: () => engine.log.state().term,
 		async fetchReport(server) {
 			const timeoutMs = recoveriesTimeoutMs;
 			const connection = await connectAnonymously({ id: server.id, address: locate(server) }, timeoutMs);
@@ -198,7 +199,7 @@ function createDuties(
 			clusterServers: configuredServers,
 			...createServerQueries(deps),
 			lastIndex: () => log.state().lastIndex,
-			sharesRecoveries: guard.sharesRecoveries,
+			hasGivenUp: guard.hasGivenUp,
 			isRemoved: (id) => store.enrollment.admission(id)?.isRemoved === true,
 			clock,
 			logger,
@@ -224,19 +225,15 @@ function findRejectionReason(
 	{ engine: { log }, servers }: Dependencies,
 	{ members }: RaftView,
 	guard: RecoveryGuard,
-	{ id, address }: Peer,
+	{ id, address, term }: Peer & { readonly term: number },
 ): string | undefined {
 	const member = members().get(id);
 	// A second server with the same ID at another address was started from a copy of the first one's data directory.
 	const isCopy = member?.address !== address && servers().some((each) => each.id === id && each.address === address);
 	if (member?.status === "alive" && isCopy) return `${member.name} has the same ID, and was in the cluster first`;
 
-	if (member !== undefined) {
-		if (member.engine !== "raft") return "it is not a disco server with the same log";
-		return guard.acceptsCallsFrom(member)
-			? undefined
-			: "it has not shown that its data includes this cluster's recovery";
-	}
+	if (guard.hasGivenUp(id, term)) return "the cluster was recovered without it";
+	if (member !== undefined) return member.engine === "raft" ? undefined : "it is not a disco server with the same log";
 
 	// Gossip may not have found the caller yet, so also accept servers that are in the Raft configuration.
 	const isConfigured = log.cluster().configuration.servers.some((server) => server.id === id);
@@ -367,16 +364,14 @@ function createServerQueries({ config, network, clock }: Dependencies) {
 		return ifSupported(callServer({ network, clock }, address, request).then((ids) => ids ?? []));
 	}
 
-	/**
-	 * Returns the index of the last entry applied by the server at this address, or undefined if it is too old to report
-	 * it.
-	 */
-	async function fetchAppliedIndex(address: string): Promise<number | undefined> {
+	/** Returns the progress of the server at this address, or undefined if it is too old to report it. */
+	async function fetchProgress(address: string): Promise<LogProgress | undefined> {
 		const request = { method: methods.raftStats, timeoutMs: peersTimeoutMs };
-		return ifSupported(callServer({ network, clock }, address, request).then(({ LastIndex }) => LastIndex));
+		const stats = await ifSupported(callServer({ network, clock }, address, request));
+		return stats === undefined ? undefined : { term: stats.LastTerm, appliedIndex: stats.LastIndex };
 	}
 
-	return { fetchPeers, fetchPeerIds, fetchAppliedIndex };
+	return { fetchPeers, fetchPeerIds, fetchProgress };
 }
 
 /** Returns another server's reply, or undefined if it runs an older version that does not support the method. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { FakeClock, settle } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
-import type { Configuration } from "../../raft/index.ts";
+import type { Server } from "../../raft/index.ts";
 import type { RecoveryReport } from "../../rpc/index.ts";
 import { createRecoveryGuard } from "./recovery-guard.ts";
 
@@ -12,15 +12,23 @@ const servers = [
 	{ ...peer("replica"), voter: false },
 ];
 
+const termAfter = (recoveryCount: number) => recoveryCount * 1_000_000_000 + 7;
+
+interface OwnLog {
+	readonly servers: readonly Server[];
+	readonly recoveryCount?: number;
+}
+
 /** `reports` has the reply from each server's address. Other servers do not reply. */
-function setUp(configuration: Configuration, reports: Record<string, Partial<RecoveryReport> | "too old">) {
+function setUp(log: OwnLog, reports: Record<string, Partial<RecoveryReport> | "too old">) {
 	const clock = new FakeClock();
 	const asked: string[] = [];
 	const givenUpBy: string[] = [];
 
 	const guard = createRecoveryGuard({
 		selfId: "self",
-		configuration: () => configuration,
+		servers: () => log.servers,
+		term: () => termAfter(log.recoveryCount ?? 0),
 		async fetchReport({ id }) {
 			asked.push(id);
 			const report = reports[id];
@@ -41,7 +49,7 @@ describe("a server that asks whether it was given up", () => {
 		expect(givenUpBy).toEqual(["voter"]);
 	});
 
-	it.each<[string, Configuration, Parameters<typeof setUp>[1]]>([
+	it.each<[string, OwnLog, Parameters<typeof setUp>[1]]>([
 		["it was removed in the ordinary way", { servers }, { voter: { recoveryCount: 0 } }],
 		[
 			"it was removed after the recovery, or a lagging voter does not know it yet",
@@ -58,8 +66,8 @@ describe("a server that asks whether it was given up", () => {
 		["another server runs at the voter's address", { servers }, { voter: { id: "stranger" } }],
 		["the voter is Consul or an older version", { servers }, { voter: "too old" }],
 		["the voter does not reply", { servers }, {}],
-	])("continues if %s", async (_, configuration, reports) => {
-		const { guard, givenUpBy } = setUp(configuration, reports);
+	])("continues if %s", async (_, log, reports) => {
+		const { guard, givenUpBy } = setUp(log, reports);
 		await guard.askVoters();
 		for (const id of ["replica", "stranger"]) guard.askIfVoter(id);
 		await settle();
@@ -83,30 +91,13 @@ describe("a server that asks whether it was given up", () => {
 	});
 });
 
-describe("a server of a recovered cluster", () => {
-	const reports = { lost: { recoveryCount: 0 }, old: "too old", joined: {}, later: { recoveryCount: 2 } } as const;
-
-	it("accepts Raft calls only from its members, and from servers whose logs include the recovery", async () => {
-		const { guard, givenUpBy } = setUp({ servers, recoveryCount: 1 }, reports);
-		const accepted = () =>
-			["voter", "silent", ...Object.keys(reports)].filter((id) => guard.acceptsCallsFrom(peer(id)));
-
-		expect(accepted()).toEqual(["voter"]);
-		await settle();
-		expect(accepted()).toEqual(["voter", "joined", "later"]);
-		expect(givenUpBy).toEqual([]);
-	});
-
-	it("finds out whether the log of a joining server includes the recovery", async () => {
-		const { guard } = setUp({ servers, recoveryCount: 1 }, reports);
-		const results = await Promise.all(["lost", "old", "joined"].map((id) => guard.sharesRecoveries(peer(id))));
-		expect(results).toEqual([false, false, true]);
-		await expect(guard.sharesRecoveries(peer("silent"))).rejects.toThrow("no reply");
-	});
-});
-
-it("a cluster that was never recovered asks neither callers nor joining servers", async () => {
-	const { guard, asked } = setUp({ servers }, {});
-	expect([guard.acceptsCallsFrom(peer("new")), await guard.sharesRecoveries(peer("new"))]).toEqual([true, true]);
-	expect(asked).toEqual([]);
+it.each([
+	{ own: 1, id: "lost", other: 0, isGivenUp: true },
+	{ own: 2, id: "lost", other: 1, isGivenUp: true },
+	{ own: 1, id: "voter", other: 0, isGivenUp: false },
+	{ own: 1, id: "joined", other: 1, isGivenUp: false },
+	{ own: 0, id: "removed", other: 0, isGivenUp: false },
+])("after $own recoveries, the server $id with $other is given up: $isGivenUp", ({ own, id, other, isGivenUp }) => {
+	const { guard } = setUp({ servers, recoveryCount: own }, {});
+	expect(guard.hasGivenUp(id, termAfter(other))).toBe(isGivenUp);
 });

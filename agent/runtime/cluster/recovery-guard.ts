@@ -1,14 +1,14 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { Configuration, Peer } from "../../raft/index.ts";
+import { countRecoveries, type Peer, type Server } from "../../raft/index.ts";
 import type { RecoveryReport } from "../../rpc/index.ts";
 
 /** A server is asked at most once in this time, because Raft calls to it can fail many times per second. */
 const askPauseMs = 1_000;
 
 /**
- * Keeps the servers that a recovery has given up apart from those that have continued. Their logs differ in the number
+ * Keeps the servers that a recovery has given up apart from those that have continued. Their terms differ in the number
  * of recoveries, so neither names nor addresses matter, and a server without a log is never affected.
  */
 export interface RecoveryGuard {
@@ -17,19 +17,17 @@ export interface RecoveryGuard {
 	/** Asks one server the same, if it is a voter. */
 	askIfVoter(id: string): void;
 	/**
-	 * Returns whether this server may accept Raft calls from another. After a recovery, a caller outside the
-	 * configuration may have been given up, or may have joined while this server was behind. It is refused until it has
-	 * reported that its log includes the recovery.
+	 * Returns whether this server's cluster was recovered without another server, which is in the given term. Such a
+	 * server must get no Raft reply, because it would adopt the current term, and then pass for a member.
 	 */
-	acceptsCallsFrom(server: Peer): boolean;
-	/** Returns whether a server's log includes this cluster's last recovery. Fails if the server does not reply. */
-	sharesRecoveries(server: Peer): Promise<boolean>;
+	hasGivenUp(id: string, term: number): boolean;
 }
 
 export function createRecoveryGuard(parts: {
 	readonly selfId: string;
-	/** Returns this server's Raft configuration, which has no servers if the log is empty or has stopped. */
-	readonly configuration: () => Configuration;
+	/** Returns the servers in this server's Raft configuration; none if the log is empty or has stopped. */
+	readonly servers: () => readonly Server[];
+	readonly term: () => number;
 	/** Returns a server's report, or undefined if it is too old to have one. Fails if it does not reply. */
 	readonly fetchReport: (server: Peer) => Promise<RecoveryReport | undefined>;
 	/** Called with the voter that has continued without this server. */
@@ -37,37 +35,25 @@ export function createRecoveryGuard(parts: {
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): RecoveryGuard {
-	const { selfId, configuration, clock, logger } = parts;
-	const ownCount = () => configuration().recoveryCount ?? 0;
-	const otherVoters = () => configuration().servers.filter(({ id, voter }) => voter && id !== selfId);
+	const { selfId, servers, fetchReport, onGivenUp, clock, logger } = parts;
+	const ownCount = () => countRecoveries(parts.term());
+	const otherVoters = () => servers().filter(({ id, voter }) => voter && id !== selfId);
 	/** The servers that are being asked, or were asked a moment ago. */
 	const askedIds = new Set<string>();
-	/** The callers outside the configuration whose logs include the recovery. */
-	const acceptedIds = new Set<string>();
 
-	/** Ignores the report of any other server that now runs at the address. */
-	async function fetchReport(server: Peer): Promise<RecoveryReport | undefined> {
-		const report = await parts.fetchReport(server);
-		return report?.id === server.id ? report : undefined;
-	}
-
-	async function ask(server: Peer): Promise<void> {
-		if (askedIds.has(server.id)) return;
-		askedIds.add(server.id);
+	async function ask(voter: Peer): Promise<void> {
+		if (askedIds.has(voter.id)) return;
+		askedIds.add(voter.id);
 
 		try {
-			const report = await fetchReport(server);
-			if (report !== undefined) handleReport(server, report);
+			const report = await fetchReport(voter);
+			// Another server may now run at the address, and the voter may have been removed in the meantime.
+			const isFromVoter = report?.id === voter.id && otherVoters().some(({ id }) => id === voter.id);
+			if (isFromVoter && report.recoveryCount > ownCount() && !report.listsCaller) onGivenUp(voter);
 		} catch (error) {
-			logger.debug("failed to ask a server about recoveries", { server: server.address, error: errorMessage(error) });
+			logger.debug("failed to ask a server about recoveries", { server: voter.address, error: errorMessage(error) });
 		}
-		clock.after(askPauseMs, () => askedIds.delete(server.id));
-	}
-
-	function handleReport(server: Peer, { recoveryCount, listsCaller }: RecoveryReport): void {
-		const isVoter = otherVoters().some(({ id }) => id === server.id);
-		if (isVoter && recoveryCount > ownCount() && !listsCaller) parts.onGivenUp(server);
-		else if (ownCount() > 0 && recoveryCount >= ownCount()) acceptedIds.add(server.id);
+		clock.after(askPauseMs, () => askedIds.delete(voter.id));
 	}
 
 	return {
@@ -76,14 +62,6 @@ export function createRecoveryGuard(parts: {
 			const voter = otherVoters().find((each) => each.id === id);
 			if (voter !== undefined) void ask(voter);
 		},
-		acceptsCallsFrom(server) {
-			const isConfigured = configuration().servers.some(({ id }) => id === server.id);
-			if (ownCount() === 0 || isConfigured || acceptedIds.has(server.id)) return true;
-
-			void ask(server);
-			return false;
-		},
-		sharesRecoveries: async (server) =>
-			ownCount() === 0 || ((await fetchReport(server))?.recoveryCount ?? 0) >= ownCount(),
+		hasGivenUp: (id, term) => countRecoveries(term) < ownCount() && !servers().some((each) => each.id === id),
 	};
 }
