@@ -80,6 +80,7 @@ it("lost servers stop when they return, stay off, and can be replaced under the 
 
 	expect(await Promise.all(lost.map((server) => server.start().ended))).toEqual([1, 1, 1]);
 	for (const { agent } of lost) expect(agent.output()).toContain("the cluster was recovered without this server");
+	for (const { agent } of kept) expect(agent.output()).not.toContain("add-non-voter");
 
 	// They remember it while no server can tell them, and open no port.
 	await kill(kept);

@@ -21,6 +21,7 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
 
 /** The ID of a server whose log is from before the cluster's recovery. */
 const givenUpId = "99";
+const stoppedAddress = "10.0.0.98:8300";
 
 /**
  * Sets up admission for a cluster of 10.0.0.1 and 10.0.0.2, with the IDs 1 and 2. Servers without an entry in `ids` run
@@ -39,7 +40,10 @@ function setUp(
 	const parts = {
 		clusterServers: () => ["1", "2"].map((id) => ({ id, address: `10.0.0.${id}:8300`, voter: true })),
 		fetchPeerIds: async (address: string) => ids[address],
-		fetchProgress: async () => ({ term: 2, appliedIndex }),
+		fetchProgress: async (address: string) => {
+			if (address === stoppedAddress) throw new Error("this server's log has stopped");
+			return { term: 2, appliedIndex };
+		},
 		lastIndex: () => 100,
 		hasGivenUp: (id: string) => id === givenUpId,
 		fetchPeers: async (address: string) => {
@@ -63,6 +67,12 @@ describe("whom a cluster takes in", () => {
 		const { checkCandidates, mayJoin } = setUp({ "10.0.0.99:8300": peers });
 		await checkCandidates([member(givenUpId)]);
 		expect(mayJoin(member(givenUpId))).toBe(isAdmitted);
+	});
+
+	it("not a server that reports no peers because its log has stopped", async () => {
+		const { checkCandidates, mayJoin } = setUp({ [stoppedAddress]: [] });
+		await checkCandidates([member("98")]);
+		expect(mayJoin(member("98"))).toBe(false);
 	});
 
 	it("one without a log, and one that was of this cluster before", async () => {

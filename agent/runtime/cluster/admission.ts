@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { Server } from "../../raft/index.ts";
+import type { Peer, Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /** How long the result of checking a server is cached. */
@@ -84,9 +84,7 @@ export function createAdmission(parts: {
 		if (known?.address === address && checkedAtMs - known.checkedAtMs < recheckAfterMs) return;
 
 		try {
-			const peers = await fetchPeers(address);
-			const hasEmptyLog = peers.length === 0;
-			const why = hasEmptyLog ? undefined : await findLogConflict(id, address, peers);
+			const why = await findLogConflict({ id, address });
 			results.set(id, { address, mayJoin: why === undefined, checkedAtMs });
 			if (why !== undefined) logRejection(id, name, why);
 		} catch (error) {
@@ -96,16 +94,23 @@ export function createAdmission(parts: {
 	}
 
 	/** Returns the reason why a server must not join with its log, or undefined if it may. */
-	async function findLogConflict(id: string, address: string, peers: readonly string[]): Promise<string | undefined> {
-		const foreign =
-			"it has the data of another cluster. Either the joining server or this server was started with an empty data directory and -bootstrap. Keep both data directories. To find out which directory has the right data, run: disco doctor";
-		if (!(await isFromThisCluster(address, peers))) return foreign;
-
+	async function findLogConflict({ id, address }: Peer): Promise<string | undefined> {
+		const peers = await fetchPeers(address);
+		const hasEmptyLog = peers.length === 0;
+		const isForeign = !hasEmptyLog && !(await isFromThisCluster(address, peers));
+		// This call comes last, because it fails if the server's log has stopped. Such a server reports no peers.
 		const { term = 0, appliedIndex = 0 } = (await fetchProgress(address)) ?? {};
-		if (hasGivenUp(id, term)) return "the cluster was recovered without it. Start it with an empty data directory";
+
+		if (hasEmptyLog) return undefined;
+		if (!isForeign && hasGivenUp(id, term))
+			return "the cluster was recovered without it. Start it with an empty data directory";
+
 		// If the server has applied entries that this cluster does not have, this cluster was started from an empty log on
 		// a server that kept its ID, and adding the other server would destroy its data.
-		return appliedIndex > lastIndex() ? foreign : undefined;
+		const isAhead = appliedIndex > lastIndex();
+		return isForeign || isAhead
+			? "it has the data of another cluster. Either the joining server or this server was started with an empty data directory and -bootstrap. Keep both data directories. To find out which directory has the right data, run: disco doctor"
+			: undefined;
 	}
 
 	/**

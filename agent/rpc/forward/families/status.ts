@@ -44,7 +44,8 @@ export function statusServed(
 		bindHandler(methods.leader, ({ Datacenter }) => status.leader(Datacenter)),
 		bindHandler(methods.raftStats, async () => {
 			if (logState === undefined) throw new DiscoError("LOG_CLOSED", "this server has no Raft log");
-			const { lastContactMs, term, appliedIndex } = logState();
+			const { role, lastContactMs, term, appliedIndex } = logState();
+			if (role === "stopped" || role === "failed") throw new DiscoError("LOG_CLOSED", "this server's log has stopped");
 			return { LastContact: formatDuration(lastContactMs), LastTerm: term, LastIndex: appliedIndex };
 		}),
 		bindHandler(methods.peers, async ({ Datacenter }) => status.peers(Datacenter)),
