@@ -5,6 +5,7 @@ import type { Logger } from "../lib/log/index.ts";
 import {
 	CommandAttempts,
 	type CommandOutcome,
+	classifyCommandError,
 	explainExhaustedAttempts,
 	rollbacksMax,
 } from "../lib/process/attempts.ts";
@@ -49,7 +50,7 @@ type ChangeOutcome = "applied" | "failed" | "abandoned";
 
 /** The outcome of running the command once, with the reason if it did not succeed. */
 interface RunResult {
-	readonly outcome: CommandOutcome;
+	readonly outcome: CommandOutcome | "unstarted";
 	readonly reason: string;
 }
 
@@ -153,7 +154,7 @@ export class ChangeCommand {
 			const isWorthRetrying = rollbacks < rollbacksMax && rollback !== "unknown";
 
 			if (pauseMs === undefined || config.once || !isWorthRetrying) {
-				const result = outcome === "failed" ? "was not applied" : "may not have been applied";
+				const result = outcome === "unknown" ? "may not have been applied" : "was not applied";
 				logger.error(`${reason}; the change ${result}${config.once ? "" : "; waiting for the next change"}`);
 				return "failed";
 			}
@@ -172,7 +173,7 @@ export class ChangeCommand {
 	async #rollBack(
 		{ line, config, environmentFor }: Change,
 		pending: PendingChange,
-	): Promise<CommandOutcome | undefined> {
+	): Promise<RunResult["outcome"] | undefined> {
 		const { logger } = this.#dependencies;
 		const limits = config.changeLimits;
 		const restored = await pending.rollBack();
@@ -213,7 +214,7 @@ export class ChangeCommand {
 		try {
 			program = await startProgram({ command, variables, path, scope: "descendants", clock });
 		} catch (error) {
-			return { outcome: "failed", reason: `-on-change: ${errorMessage(error)}` };
+			return { outcome: classifyCommandError(error), reason: `-on-change: ${errorMessage(error)}` };
 		}
 
 		let stopReason = "";

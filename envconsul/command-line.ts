@@ -143,7 +143,7 @@ export const specs = {
 	"exec-kill-signal": {
 		kind: "string",
 		placeholder: "signal",
-		usage: "Signal to send to stop the command (default: SIGINT)",
+		usage: "Signal to send to stop the command (default: SIGTERM)",
 	},
 	"exec-kill-timeout": { kind: "duration", usage: "Time between -exec-kill-signal and SIGKILL (default: 30s)" },
 	"exec-splay": { kind: "duration", usage: "Maximum random delay before a restart", aliases: ["splay"] },

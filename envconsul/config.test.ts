@@ -98,7 +98,7 @@ test("later files override keys of earlier ones, source lists are appended, and 
 test("defaults", () => {
 	expect(decide({ prefix: [{ path: "a" }], exec: { command: ["env"] } })).toMatchObject({
 		client: { token: "env" },
-		command: { killSignal: "SIGINT", killTimeoutMs: 30_000, splayMs: 0 },
+		command: { killSignal: "SIGTERM", killTimeoutMs: 30_000, splayMs: 0 },
 		killSignal: "SIGINT",
 		reloadSignal: "SIGHUP",
 		retry: { attemptsMax: 13, firstMs: 250, maxMs: 60_000 },
@@ -108,6 +108,10 @@ test("defaults", () => {
 		pidFile: undefined,
 		http: undefined,
 	});
+});
+
+test("with -compat the command is stopped with SIGINT", () => {
+	expect(decide({ exec: { command: ["env"] } }, true).command?.killSignal).toBe("SIGINT");
 });
 
 test("logs starts and restarts, but not with -once and -compat", () => {

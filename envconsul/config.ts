@@ -20,6 +20,8 @@ export interface Command {
 	/** The program and its exact arguments. A single word that contains spaces is a command line for `/bin/sh`. */
 	readonly words: readonly string[];
 	readonly killSignal: NodeJS.Signals | undefined;
+	/** Whether the user has left `killSignal` as it is. */
+	readonly isKillSignalDefault?: boolean;
 	/** Time between the kill signal and SIGKILL. */
 	readonly killTimeoutMs: number;
 	/** Maximum random delay before the command is stopped for a restart. */
@@ -132,7 +134,7 @@ export function buildConfig(
 	// Standard output cannot be rewritten after a change, so printing the variables implies `-once`.
 	const once = options.once || file?.path === "-";
 	const onChange = parseOnChange(layer.on_change ?? "restart");
-	const command = parseCommand(layer, file !== undefined);
+	const command = parseCommand(layer, file !== undefined, compat);
 
 	if (command === undefined && onChange.kind === "signal") {
 		throw new DiscoError("CONFIG_COMMAND_MISSING", "on-change signal=NAME needs a command to send the signal to");
@@ -317,7 +319,7 @@ function parseRollingConfig(restart: Layer["restart"]): RollingConfig | undefine
 }
 
 /** Returns the command, or undefined if it is optional and none is configured. */
-function parseCommand(layer: Layer, isOptional: boolean): Command | undefined {
+function parseCommand(layer: Layer, isOptional: boolean, compat: boolean): Command | undefined {
 	const exec = layer.exec ?? {};
 	const words = exec.enabled === false ? [] : (exec.command ?? []);
 	if (words.length === 0 && isOptional) return undefined;
@@ -330,7 +332,8 @@ function parseCommand(layer: Layer, isOptional: boolean): Command | undefined {
 
 	return {
 		words,
-		killSignal: optionalSignal(exec.kill_signal ?? "SIGINT", "exec.kill_signal"),
+		killSignal: optionalSignal(exec.kill_signal ?? (compat ? "SIGINT" : "SIGTERM"), "exec.kill_signal"),
+		isKillSignalDefault: exec.kill_signal === undefined,
 		killTimeoutMs: exec.kill_timeout ?? killTimeoutMsDefault,
 		splayMs: exec.splay ?? layer.splay ?? 0,
 	};

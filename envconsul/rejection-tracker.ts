@@ -1,6 +1,7 @@
+import { Backoff } from "../lib/async/backoff.ts";
 import type { Clock, Timer } from "../lib/env/index.ts";
 import { errorCode, errorMessage } from "../lib/errors.ts";
-import { CommandAttempts } from "../lib/process/attempts.ts";
+import { harmlessRetryDelay } from "../lib/process/shortage.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 
 /**
@@ -12,12 +13,12 @@ const permanentErrorCodes: ReadonlySet<string | undefined> = new Set(["VARIABLE_
 interface RejectedChange {
 	readonly variables: Variables;
 	readonly reason: string;
-	readonly attempts: CommandAttempts;
+	readonly backoff: Backoff;
 }
 
 /**
  * Remembers the last change that could not be applied on this machine, for example because the file could not be
- * written. The status reports its reason, and it is retried with the same backoff as a failed command.
+ * written. The status reports its reason, and it is retried without an end, because it has had no effect.
  */
 export class RejectionTracker {
 	readonly #clock: Clock;
@@ -33,19 +34,12 @@ export class RejectionTracker {
 		return this.#findRejected(variables)?.reason;
 	}
 
-	/**
-	 * Records that these variables were rejected, and calls `retry` when the next attempt is due. No retry is scheduled
-	 * if `retries` is false or the error is permanent.
-	 */
-	async record(variables: Variables, error: unknown, retries: boolean, retry: () => void): Promise<void> {
-		const attempts = this.#findRejected(variables)?.attempts ?? new CommandAttempts({ clock: this.#clock, retries });
-		const rejected = { variables, reason: errorMessage(error), attempts };
+	/** Records that these variables were rejected, and calls `retry` when the next attempt is due, if one can help. */
+	record(variables: Variables, error: unknown, retry: () => void): void {
+		const backoff = this.#findRejected(variables)?.backoff ?? new Backoff(harmlessRetryDelay);
 		this.clear();
-		this.#rejected = rejected;
-
-		const pauseMs = permanentErrorCodes.has(errorCode(error)) ? undefined : await attempts.end("failed");
-		// A newer rejection or a `clear` during the `await` makes this retry obsolete.
-		if (pauseMs !== undefined && this.#rejected === rejected) this.#timer = this.#clock.after(pauseMs, retry);
+		this.#rejected = { variables, reason: errorMessage(error), backoff };
+		if (!permanentErrorCodes.has(errorCode(error))) this.#timer = this.#clock.after(backoff.nextMs(), retry);
 	}
 
 	clear(): void {

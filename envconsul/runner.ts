@@ -1,7 +1,11 @@
+import { Backoff } from "../lib/async/backoff.ts";
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
+import { classifyCommandError } from "../lib/process/attempts.ts";
+import { harmlessRetryDelay } from "../lib/process/shortage.ts";
 import { mayMeanStop } from "../lib/process/supervisor.ts";
+import { hasTerminal } from "../lib/process/terminal-signals.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { AppliedVariables } from "./applied-variables.ts";
 import { ChangeCommand } from "./change-command.ts";
@@ -15,7 +19,7 @@ import type { EnvStatus } from "./metrics.ts";
 import { Outputs } from "./outputs.ts";
 import { parseVariables } from "./parse-variables.ts";
 import { RejectionTracker } from "./rejection-tracker.ts";
-import { createRestartCoordinator, type RestartCoordinator, type RestartTurn } from "./restarts.ts";
+import { RestartCoordinator, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
 
 export interface RunnerOptions {
@@ -75,6 +79,10 @@ class ChildRunner implements Runner {
 	#config: Config;
 	#session: Session | undefined;
 	#child: Child | undefined;
+	/** The variables that wait, because restarts of other processes have failed. */
+	#heldBack: DesiredVariables | undefined;
+	/** Ends the wait for resources while the child cannot be started. */
+	#awaitingStart: AbortController | undefined;
 	/** Whether `#update` is running. */
 	#isUpdating = false;
 	/** Whether the child was asked to stop so that a new process can replace it. */
@@ -92,7 +100,7 @@ class ChildRunner implements Runner {
 
 		this.#resolver = new VariableResolver(options.inheritedVariables, logger);
 		this.#outputs = new Outputs(logger, options.print);
-		this.#restarts = createRestartCoordinator(clock, logger);
+		this.#restarts = new RestartCoordinator(clock, logger);
 		this.#changeCommand = new ChangeCommand({ ...options, outputs: this.#outputs });
 		this.#rejections = new RejectionTracker(clock);
 		this.#leaseDeadline = new LeaseDeadline(clock, () => {
@@ -122,7 +130,7 @@ class ChildRunner implements Runner {
 			logger,
 			needsUpdate: () => this.#isOutdated(),
 			hasFallback: () => this.#desiredVariables() !== undefined,
-			problem: () => this.#problem(),
+			problem: () => this.#problem() ?? this.#heldBackText(),
 			onChange: () => void this.#update(),
 			onFailure: (error) => this.#fail(error),
 		});
@@ -192,7 +200,9 @@ class ChildRunner implements Runner {
 		if (this.#variables.last === undefined) await this.#outputs.write(next, this.#config);
 		else if (!(await this.#tryWriteOutputs(next))) return true;
 
-		return this.#activate(next, this.#config);
+		const continues = await this.#activate(next, this.#config);
+		if (this.#child !== undefined) this.#restarts.reportFirstStart(this.#config, next.version, this.#child);
+		return continues;
 	}
 
 	/**
@@ -236,7 +246,8 @@ class ChildRunner implements Runner {
 		const defaultScope = once ? "descendants" : "tree";
 		const scope = compat ? "child" : defaultScope;
 
-		const child = await startChild({ command, variables, path, scope, clock });
+		const child = await this.#startDespiteShortage(() => startChild({ command, variables, path, scope, clock }));
+		if (child === undefined) return;
 		this.#child = child;
 		this.#counts.starts++;
 		logger.info(`started ${programName(command)}`, { pid: child.program.pid });
@@ -257,6 +268,28 @@ class ChildRunner implements Runner {
 		if (this.#exitCode !== undefined) await this.#stopChild(child, this.#exitCode);
 	}
 
+	/** Repeats a start that fails for lack of resources. Returns undefined if disco-env is stopped meanwhile. */
+	async #startDespiteShortage(start: () => Promise<Child>): Promise<Child | undefined> {
+		const { clock, logger } = this.#options;
+		const backoff = new Backoff(harmlessRetryDelay);
+
+		while (this.#exitCode === undefined) {
+			try {
+				return await start();
+			} catch (error) {
+				if (this.#config.once || this.#config.compat || classifyCommandError(error) !== "unstarted") throw error;
+				logger.error(`${errorMessage(error)}; retrying`);
+			}
+
+			this.#awaitingStart = new AbortController();
+			if (this.#exitCode === undefined) await backoff.wait(clock, this.#awaitingStart.signal);
+			this.#awaitingStart = undefined;
+		}
+
+		this.#finish(this.#exitCode);
+		return undefined;
+	}
+
 	/**
 	 * Waits for this process's turn, and then applies the changed variables to the running application. Returns false if
 	 * the update loop should stop.
@@ -266,7 +299,7 @@ class ChildRunner implements Runner {
 		const deadline = this.#leaseDeadline.signal;
 		if (await this.#isShuttingDown(child)) return false;
 
-		const turn = await this.#restarts.waitForTurn(this.#config, deadline);
+		const turn = await this.#restarts.waitForTurn(this.#config, deadline, variables.last?.version);
 		try {
 			if (await this.#isShuttingDown(child)) return false;
 
@@ -274,15 +307,13 @@ class ChildRunner implements Runner {
 			const next = this.#desiredVariables();
 			if (!variables.needsApplying(next)) return true;
 
-			// An aborted rollout is ignored after a configuration reload, and when a secret is about to expire.
-			if (!variables.isForced && (await turn.isAborted(next.version)) && !deadline.aborted) {
-				variables.reject(next);
-				this.#options.logger.error(
-					"not restarted because other programs did not become ready with these variables; waiting for the next change",
-				);
+			// A halted rollout is ignored after a configuration reload, and when a secret is about to expire.
+			if (!variables.isForced && (await turn.mustWait(next.version)) && !deadline.aborted) {
+				this.#holdBack(next);
 				return true;
 			}
 
+			this.#heldBack = undefined;
 			const { onChange } = this.#config;
 			// After a configuration reload, a running child is restarted whatever `-on-change` says.
 			if (onChange.kind === "exec" && (child === undefined || !variables.isForced)) {
@@ -313,6 +344,25 @@ class ChildRunner implements Runner {
 		} finally {
 			await turn.end();
 		}
+	}
+
+	/** Keeps the old variables in use until the other processes' restarts allow the new ones. */
+	#holdBack(next: DesiredVariables): void {
+		this.#variables.reject(next);
+		this.#heldBack = next;
+		this.#options.logger.error(heldBackText);
+
+		const currentVersion = () => (this.#heldBackText() === undefined ? undefined : this.#desiredVariables()?.version);
+		this.#restarts.awaitPermission(this.#config, currentVersion, () => {
+			this.#variables.clearRejection();
+			void this.#update();
+		});
+	}
+
+	/** Only the announcement says this. `/ready` does not, because this process serves, and the others may not. */
+	#heldBackText(): string | undefined {
+		const desired = this.#desiredVariables()?.child;
+		return this.#heldBack && desired && sameVariables(this.#heldBack.child, desired) ? heldBackText : undefined;
 	}
 
 	/**
@@ -400,7 +450,7 @@ class ChildRunner implements Runner {
 			this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
 		}
 
-		void this.#rejections.record(next.child, error, this.#config.retriesCommands, () => {
+		this.#rejections.record(next.child, error, () => {
 			if (wasForced) variables.setForced(true);
 			variables.clearRejection();
 			void this.#update();
@@ -411,8 +461,11 @@ class ChildRunner implements Runner {
 	#problem(): string | undefined {
 		if (this.#changeCommand.hasFailed) return "the -on-change command has not succeeded; see disco-env's log";
 
+		if (this.#awaitingStart !== undefined) return "the command cannot be started for lack of resources";
+
 		const rejection = this.#rejections.reasonFor(this.#desiredVariables()?.child);
-		const reason = rejection ?? this.#resolver.refusal ?? this.#session?.problem();
+		const lockProblem = this.#restarts.lockProblem && this.#isOutdated() ? this.#restarts.lockProblem : undefined;
+		const reason = rejection ?? lockProblem ?? this.#resolver.refusal ?? this.#session?.problem();
 		return reason && this.#options.secrets.redactor.redact(reason);
 	}
 
@@ -463,7 +516,7 @@ class ChildRunner implements Runner {
 	signal(signal: NodeJS.Signals): void {
 		const { killSignal, compat, command } = this.#config;
 		if (signal === killSignal) {
-			void this.#stop(exitCode.interrupted);
+			void this.#stop(exitCode.interrupted, signal);
 			return;
 		}
 
@@ -509,7 +562,7 @@ class ChildRunner implements Runner {
 	}
 
 	/** Stops the command and then disco-env. A second call kills the command. */
-	async #stop(code: number): Promise<void> {
+	async #stop(code: number, cause?: NodeJS.Signals): Promise<void> {
 		if (this.#exitCode !== undefined) {
 			this.killChild();
 			return;
@@ -517,6 +570,7 @@ class ChildRunner implements Runner {
 
 		this.#exitCode = code;
 		this.#session?.close();
+		this.#awaitingStart?.abort();
 
 		const child = this.#child;
 		// If a process is being stopped or started, the code that is waiting for it will finish the shutdown.
@@ -524,11 +578,13 @@ class ChildRunner implements Runner {
 		if (this.#isUpdating && (this.#isRestarting || isStarting)) return;
 
 		if (child === undefined) this.#finish(code);
-		else await this.#stopChild(child, code);
+		else await this.#stopChild(child, code, cause);
 	}
 
-	async #stopChild(child: Child, code: number): Promise<void> {
-		await child.program.stop();
+	async #stopChild(child: Child, code: number, cause?: NodeJS.Signals): Promise<void> {
+		// In a terminal, SIGINT is Ctrl-C. The program may have got it too, and must not get a second signal to stop.
+		const keepsSignal = cause === "SIGINT" && this.#config.command?.isKillSignalDefault === true && hasTerminal();
+		await child.program.stop(keepsSignal ? cause : undefined);
 		this.#finish(code);
 	}
 
@@ -547,6 +603,9 @@ class ChildRunner implements Runner {
 		void Promise.all([this.#changeCommand.close(), this.#restarts.close()]).then(() => this.#resolveFinished(code));
 	}
 }
+
+const heldBackText =
+	"not restarted because other programs did not become ready; correct the variables, or send SIGHUP to try them here";
 
 /** Signals that terminate a process unless it handles them. */
 const terminatingSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP"]);

@@ -34,7 +34,7 @@ writeFileSync(
 	const say = (what) => appendFileSync(report, JSON.stringify({ what, pid: process.pid, A, WHO,
 		file: file && existsSync(file) ? readFileSync(file, "utf8") : undefined }) + "\\n");
 	process.on("SIGHUP", () => say("SIGHUP"));
-	process.on("SIGINT", () => { say("end"); process.exit(0); });
+	for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => { say("end"); process.exit(0); });
 	if (PORT) createServer((_, answer) => { answer.statusCode = Number(HEALTH ?? 200); answer.end(); }).listen(PORT, "${network}.3", () => say("start"));
 	else say("start");
 	setInterval(() => {}, 1000);`,
@@ -340,6 +340,27 @@ describe("functions that only disco-env has", () => {
 		let down = 0;
 		return Math.max(0, ...these.map(({ what }) => (what === "end" ? ++down : --down)));
 	}
+
+	test("rolling: a typo stays on one program, and its fix reaches the others after that one is gone", async () => {
+		await agent.client.kv.put("app/A", "1");
+		const fleet = await startFleet(3);
+		const count = (text: string) => fleet.map((one) => one.output().split(text).length - 1);
+		const refusals = () => count("not restarted because").reduce((sum, each) => sum + each);
+
+		await agent.client.kv.put("app/HEALTH", "500");
+		await eventually("two refusals", () => refusals() === 2);
+		await agent.client.kv.put("app/A", "2");
+		await eventually("two more refusals", () => refusals() === 4);
+		await eventually("the second failure", () => count("not ready after the restart").includes(2));
+		const restarted = events().filter(({ what }) => what === "end");
+		expect(new Set(restarted.map(({ WHO }) => WHO)).size).toBe(1);
+
+		await fleet[Number(restarted[0]?.WHO)]?.stop();
+		const before = events().length;
+		await agent.client.kv.put("app/HEALTH", "200");
+		await seen("start", 3 + 2 + 2);
+		expect(events().slice(before)).toMatchObject([{ what: "end" }, { A: "2" }, { what: "end" }, { A: "2" }]);
+	});
 
 	test("rolling: programs restart one after the other, and the first failure stops the others", async () => {
 		const count = 10;

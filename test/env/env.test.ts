@@ -108,7 +108,7 @@ describe("disco-env", () => {
 
 		running.child.kill("SIGTERM");
 		expect(await running.exited).toEqual({ code: 7, signal: null });
-		expect(signals()).toEqual(["SIGINT", "SIGINT", "SIGTERM"]);
+		expect(signals()).toEqual(["SIGTERM", "SIGTERM", "SIGTERM"]);
 
 		const said = running.output().match(/(?<=disco-env: ).*(?=: pid)/g);
 		const node = process.execPath;
@@ -193,7 +193,7 @@ describe("disco-env", () => {
 		const running = start(["-prefix", "app", ...childWords("ignore")]);
 		const { pid } = await waitForStart(1);
 		running.child.kill("SIGINT");
-		await eventually("the first signal", () => signals().includes("SIGINT"));
+		await eventually("the first signal", () => signals().length > 0);
 		running.child.kill("SIGINT");
 		expect(await running.exited).toEqual({ code: 12, signal: null });
 		expect(alive(pid)).toBe(false);
@@ -203,7 +203,7 @@ describe("disco-env", () => {
 		const running = start(["-prefix", "app", ...childWords("ignore")]);
 		const { pid } = await waitForStart(1);
 		await consul.client.kv.put("app/a", "1");
-		await eventually("the restart's signal", () => signals().includes("SIGINT"));
+		await eventually("the restart's signal", () => signals().includes("SIGTERM"));
 		running.child.kill("SIGTERM");
 		process.kill(pid, "SIGKILL");
 		expect(await running.exited).toEqual({ code: 12, signal: null });
