@@ -1,7 +1,7 @@
 import { Backoff } from "../../lib/async/backoff.ts";
 import { pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { HaproxyMaster, ignoreNoReply, nodeHaproxyClient, parseSessions } from "../../lib/haproxy/index.ts";
+import { HaproxyMaster, ignoreNoReply, nodeHaproxyClient, readSessions } from "../../lib/haproxy/index.ts";
 import { parseServers } from "../../template/haproxy/index.ts";
 import type { FollowContext } from "../sources/following.ts";
 import type { RunningProxy } from "../sources/free-ports.ts";
@@ -57,7 +57,7 @@ async function closeInOldWorkers(master: string, { address, port }: Peer, timeou
 
 	let isConfirmed = true;
 	for (const sendCommand of workers) {
-		const streams = parseSessions(await sendCommand("show sess all"));
+		const streams = await readSessions(sendCommand);
 		const peerStreams = streams.filter(({ serverAddress }) => serverAddress === `${address}:${port}`);
 
 		for (const { pointer } of peerStreams) await sendCommand(`shutdown session ${pointer}`);

@@ -1,5 +1,5 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
-import { parseSessions } from "../../lib/haproxy/index.ts";
+import { readSessions } from "../../lib/haproxy/index.ts";
 
 const pollMs = 50;
 /** The balancer at the other end of the mTLS link hands an undelivered request back within this time. */
@@ -18,9 +18,11 @@ export interface UndeliveredRequest {
 	readonly isAcrossLink: boolean;
 }
 
-/** Parses the reply to `show sess all`. Fails with `HAPROXY_ANSWER`. */
-export function parseUndeliveredRequests(reply: string): readonly UndeliveredRequest[] {
-	return parseSessions(reply).flatMap((stream) => {
+/** Lists the undelivered requests of a worker. Throws the errors of `readSessions`. */
+export async function readUndeliveredRequests(
+	sendCommand: (command: string) => Promise<string>,
+): Promise<readonly UndeliveredRequest[]> {
+	return (await readSessions(sendCommand)).flatMap((stream) => {
 		const { serverState } = stream;
 		const isConnecting = /^(?:REQ|QUE|TAR|ASS|CON|CER|RDY)$/.test(serverState);
 		// The status cannot tell this, because it stays 425 after a request was handed back.
@@ -44,7 +46,7 @@ export async function refuseRetryingRequests(
 	clock: Clock,
 	signal: AbortSignal,
 ): Promise<number> {
-	const list = async () => parseUndeliveredRequests(await sendCommand("show sess all"));
+	const list = () => readUndeliveredRequests(sendCommand);
 	let undecided = (await list()).filter(({ backend }) => backends.has(backend));
 	const retriesAtFirst = new Map(undecided.map(({ serial, retries }) => [serial, retries]));
 	const startMs = clock.monotonicMs();

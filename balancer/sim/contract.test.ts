@@ -20,7 +20,7 @@ import { writeCertificate } from "../../test/routes/support.ts";
 import { programPath } from "../../test/support/tools.ts";
 import { haproxyCommand } from "../proxy/built-in.ts";
 import { routePaths } from "../proxy/files.ts";
-import { parseUndeliveredRequests } from "../proxy/retrying-requests.ts";
+import { readUndeliveredRequests } from "../proxy/retrying-requests.ts";
 import { Host } from "./model/host.ts";
 
 type Paths = ReturnType<typeof routePaths>;
@@ -165,7 +165,7 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 
 	// A request that is being retried can be found and ended.
 	const endRefusedRequest = holdRequest();
-	const listRetried = async () => parseUndeliveredRequests(await ask("show sess all")).filter(({ retries }) => retries);
+	const listRetried = async () => (await readUndeliveredRequests(ask)).filter(({ retries }) => retries);
 	await expect.poll(listRetried).toMatchObject([{ backend: "route_1", isAcrossLink: false }]);
 	for (const { pointer } of await listRetried()) seen.push(await ask(`shutdown session ${pointer}`));
 	await expect.poll(() => openRequests(backendCountersCommand("route_1"))).toMatchObject([{ open: 0 }]);

@@ -2,7 +2,7 @@ import { Backoff } from "../async/backoff.ts";
 import { pause } from "../env/index.ts";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { type HaproxyClient, isNoReplyError } from "./client.ts";
-import { parseSessions } from "./sessions.ts";
+import { readSessions, type Session } from "./sessions.ts";
 
 /** How long HAProxy may take to reload. */
 const reloadMs = 60_000;
@@ -120,7 +120,7 @@ export class HaproxyMaster {
 		const counts = { requests: 0, webSockets: 0, tcp: 0 };
 
 		for (const sendToWorker of this.#createWorkerSenders(processes, replyMs)) {
-			const sessions = parseSessions(await sendToWorker("show sess all"));
+			const sessions = await readSessions(sendToWorker);
 
 			for (const { status } of sessions.filter(({ isFromClient }) => isFromClient)) {
 				// Status 101 means that the connection was upgraded to a WebSocket.
@@ -134,10 +134,10 @@ export class HaproxyMaster {
 	/** Lists all workers' HTTP requests without response headers. Fails with the errors of `HaproxyClient`. */
 	async listUnansweredRequests(timeoutMs: number): Promise<readonly UnansweredRequest[]> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", timeoutMs);
-		const replies: string[] = [];
-		for (const send of this.#createWorkerSenders(processes, timeoutMs)) replies.push(await send("show sess all"));
+		const lists: (readonly Session[])[] = [];
+		for (const send of this.#createWorkerSenders(processes, timeoutMs)) lists.push(await readSessions(send));
 
-		const unanswered = replies.flatMap(parseSessions).filter(({ status }) => status === -1 || status === 0);
+		const unanswered = lists.flat().filter(({ status }) => status === -1 || status === 0);
 		return unanswered.map(({ backend, server, receivedBytes }) => ({ backend, server, receivedBytes }));
 	}
 

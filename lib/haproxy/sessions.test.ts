@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { parseSessions, type Session } from "./sessions.ts";
+import { parseSessions, readSessions, type Session } from "./sessions.ts";
 
 /** Returns a dump with the Runtime API's own stream, a TCP connection, and an upload that has sent 100,058 bytes. */
 const readDump = (version: string) =>
@@ -46,4 +46,34 @@ it.each([
 it("fails for a reply that is not a dump, but not for an empty one", () => {
 	expect(() => parseSessions("Permission denied\n\n")).toThrow(expect.objectContaining({ code: "HAPROXY_ANSWER" }));
 	expect(parseSessions("\n")).toEqual([]);
+});
+
+/** Returns a worker that gives these replies. A digit stands for a stream, and `*` for one that HAProxy has skipped. */
+function scriptedWorker(dumps: readonly string[], shortLists: readonly string[]) {
+	const remaining = { "show sess all": [...dumps], "show sess": [...shortLists] } as Record<string, string[]>;
+	const line = (stream: string) =>
+		stream === "*" ? "  *** session terminated while we were watching it ***\n" : `0x${stream}: id=${stream}\n`;
+
+	return async (command: string) => {
+		const reply = remaining[command]?.shift();
+		if (reply === undefined) throw new Error(`unexpected command: ${command}`);
+		return `${[...reply].map(line).join("")}\n`;
+	};
+}
+
+it.each([
+	["a complete dump is read once", ["123"], [], "123"],
+	["a skipped stream is in the next dump", ["1*3", "123"], ["123"], "123"],
+	["two incomplete dumps complement each other", ["1*34", "12*4"], ["1234", "1234"], "1234"],
+	["a stream can be skipped twice", ["1*3", "1*3", "2*"], ["123", "123", "123"], "123"],
+	["streams that have ended are not awaited or returned", ["1*3", "1*"], ["123", "1"], "1"],
+	["streams that begin later are not awaited", ["1*3", "12*"], ["123", "1239"], "123"],
+])("%s", async (_, dumps, shortLists, expected) => {
+	const sessions = await readSessions(scriptedWorker(dumps, shortLists));
+	expect(sessions.map(({ serial }) => serial).sort()).toEqual([...expected]);
+});
+
+it("fails if a stream is missing from every dump", async () => {
+	const worker = scriptedWorker(Array(6).fill("1*3"), Array(6).fill("123"));
+	await expect(readSessions(worker)).rejects.toMatchObject({ code: "HAPROXY_ANSWER" });
 });

@@ -4,7 +4,37 @@
  */
 import { DiscoError } from "../errors.ts";
 
-/** Splits the dump into its streams. */
+/**
+ * HAProxy pauses a dump whenever its buffer is full. If the stream at which it paused ends meanwhile, it prints this line
+ * instead of the next stream, which is still open.
+ */
+const skipMarker = "*** session terminated while we were watching it ***";
+const dumpsMax = 6;
+
+/**
+ * Returns all streams of a worker that are open from the call until its result. If HAProxy has skipped one, it reads the
+ * dump again and merges the results. Throws the errors of `sendCommand`, and `HAPROXY_ANSWER` if the list is unreadable
+ * or stays incomplete.
+ */
+export async function readSessions(sendCommand: (command: string) => Promise<string>): Promise<readonly Session[]> {
+	const found = new Map<string, Session>();
+	let missing: readonly string[] | undefined;
+
+	for (let dump = 0; dump < dumpsMax; dump++) {
+		const reply = await sendCommand("show sess all");
+		if (!reply.includes(skipMarker)) return parseSessions(reply);
+		for (const session of parseSessions(reply)) found.set(session.pointer, session);
+
+		// On a busy proxy, every dump may skip a stream. The short list never does, so it shows whether the merge is complete.
+		const open = new Set(parseSessions(await sendCommand("show sess")).map(({ pointer }) => pointer));
+		missing = (missing ?? [...open]).filter((pointer) => open.has(pointer) && !found.has(pointer));
+		if (missing.length === 0) return [...found.values()].filter(({ pointer }) => open.has(pointer));
+	}
+
+	throw new DiscoError("HAPROXY_ANSWER", `HAProxy skipped streams in ${dumpsMax} replies to "show sess all" in a row`);
+}
+
+/** Splits one dump into its streams. It may be incomplete, so other files use `readSessions`. */
 export function parseSessions(reply: string): readonly Session[] {
 	if (reply.trim() === "") return [];
 	if (!reply.startsWith("0x")) throw unreadable(`it begins with ${JSON.stringify(reply.slice(0, 100))}`);
