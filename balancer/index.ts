@@ -14,6 +14,7 @@ export { findOption, parseOptions } from "./options/parse.ts";
 export { defaultSet, formatOptionSet, optionSetLines, parseSet, readAssignments } from "./options/sets.ts";
 export { lookupPath, matchRoute } from "./routes/match.ts";
 export { placeName } from "./routes/ownership.ts";
-export { toPrimary } from "./routes/primary.ts";
+export { primaryName, toPrimary } from "./routes/primary.ts";
+export { afterRemoval, withStandbys } from "./routes/succession.ts";
 export { routeMapKey as routeKey } from "./routes/table.ts";
 export { ownerKey, readOwners } from "./sources/owner-records.ts";

@@ -11,7 +11,7 @@ import { BanKeeper } from "./bans/ban-keeper.ts";
 import type { BalancerDependencies, ComponentDependencies } from "./dependencies.ts";
 import { EdgeParent } from "./edge-parent.ts";
 import { Inputs } from "./inputs.ts";
-import { releaseRemovedPrimaries } from "./inside/removed-primaries.ts";
+import { watchLocalPrimaries } from "./inside/local-primaries.ts";
 import { PasswordService } from "./passwords/password-service.ts";
 import { nodeProxyDependencies } from "./proxy/dependencies.ts";
 import { type DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
@@ -179,7 +179,7 @@ export class Balancer implements SessionBalancer {
 		if (driver === undefined) return jobs;
 
 		const containers = { table: () => this.#snapshot()?.table, local: () => sources.local };
-		jobs.set("internal names", (signal) => releaseRemovedPrimaries({ ...jobDependencies(signal), ...containers }));
+		jobs.set("internal names", (signal) => watchLocalPrimaries({ ...jobDependencies(signal), ...containers }));
 		jobs.set("traffic", (signal) => traffic.run(signal));
 		jobs.set("passwords", (signal) =>
 			new PasswordService({ ...jobDependencies(signal), jail: files.paths.jail }).run(signal),

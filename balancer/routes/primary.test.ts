@@ -71,7 +71,12 @@ test.each<[string, Claim[], Primary | undefined, Primary | undefined, Primary | 
 	["none with ROUTE_FAILOVER", [container("a", { failover: true })], primaryA, primaryA, undefined],
 	["none if the instances share the requests", [a], undefined, primaryA, undefined],
 ])("records %s", (_, claims, primary, pinned, expected) => {
-	expect(primaryToRecord(routeFor(address, { claims, primary }), pinned)).toEqual(expected);
+	expect(primaryToRecord(routeFor(address, { claims, primary }), pinned, pinned)).toEqual(expected);
+});
+
+test("a removed primary stays in the record until its successor works", () => {
+	const route = (claim: Claim) => routeFor(address, { claims: [claim], primary: primaryA });
+	expect([a, critical].map((claim) => primaryToRecord(route(claim), primaryA, primaryB))).toEqual([primaryA, primaryB]);
 });
 
 test("the description of a pin names the instance and the way to move it", () => {

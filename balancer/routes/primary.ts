@@ -1,10 +1,10 @@
 // `tcp://NAME.internal` is often a database, whose instances have different data. These functions choose the primary:
 // the one instance that all machines use. Once the primary is stored in the address's owner record, it is pinned, and
-// stays the primary even while it is stopped.
+// stays the primary even while it is stopped. After its removal, only an instance that never stood by can follow it.
 
 import { isDeepStrictEqual } from "node:util";
 import { containerKey } from "../../lib/catalog/container-instances.ts";
-import type { RouteInstance } from "./instance.ts";
+import { instanceName, type RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 import type { Owner, Primary, Route } from "./types.ts";
 
@@ -20,16 +20,25 @@ export function findPrimary(claims: readonly Claim[], primary: Primary | undefin
 /** Returns whether `ROUTE_FAILOVER` lets another instance take over, in which case no primary is pinned. */
 export const failsOver = (claims: readonly Claim[]) => claims.some(({ options }) => options.failover);
 
-/** Returns the recorded primary, unless it has given up its role by setting its weight to 0 or by being removed. */
+/**
+ * Returns the recorded primary, unless it has given up its role by setting its weight to 0. A primary that was removed
+ * is followed by an instance that never stood by, and stays pinned while only standbys are left.
+ */
 export function pinnedPrimary(claims: readonly Claim[], recorded: Owner | undefined): Primary | undefined {
-	const primary = recorded?.Primary;
-	if (primary === undefined || failsOver(claims)) return undefined;
+	if (recorded?.Primary === undefined || failsOver(claims)) return undefined;
+	const { Primary: primary, Standbys: standbys = [] } = recorded;
 
 	const claim = findPrimary(claims, primary);
-	// A container also leaves the catalog when it merely stops, whereas any other instance only leaves when it is
-	// removed.
-	const staysPrimary = claim === undefined ? primary.IsContainer : claim.options.weight !== 0;
-	return staysPrimary ? primary : undefined;
+	if (claim !== undefined) return claim.options.weight === 0 ? undefined : primary;
+	if (!isPrimaryRemoved(claims, recorded)) return primary;
+	if (standbys.length === 0) return undefined;
+
+	return firstPrimary(claims.filter(({ instance }) => !standbys.includes(instanceName(instance)))) ?? primary;
+}
+
+/** A container also leaves the catalog when it merely stops, whereas any other instance only leaves when it is removed. */
+export function isPrimaryRemoved(claims: readonly Claim[], { Primary: primary, IsPrimaryRemoved }: Owner): boolean {
+	return (IsPrimaryRemoved === true || !primary?.IsContainer) && findPrimary(claims, primary) === undefined;
 }
 
 /**
@@ -46,15 +55,25 @@ export function firstPrimary(claims: readonly Claim[]): Primary | undefined {
  * Returns the primary to record for a route with instances. An instance that has never worked is not recorded, because
  * it has no data to protect.
  */
-export function primaryToRecord({ claims, primary }: Route, pinned: Primary | undefined): Primary | undefined {
+export function primaryToRecord(
+	{ claims, primary }: Route,
+	pinned: Primary | undefined,
+	recorded: Primary | undefined,
+): Primary | undefined {
 	if (primary === undefined || failsOver(claims)) return undefined;
-	if (pinned !== undefined) return pinned;
+	if (pinned !== undefined && pinned === recorded) return pinned;
 
 	const instance = findPrimary(claims, primary)?.instance;
 	const isBroken = instance?.Status === "critical" || instance?.Link?.way === "down";
-	return isBroken ? undefined : primary;
+	// A removed primary stays in the record until its successor works, so that its standbys remain excluded.
+	return isBroken ? pinned && recorded : primary;
 }
 
-export function describePin({ Name, Node }: Primary): string {
-	return `the name stays with ${Name}@${Node} until that container or machine is removed; to switch to another instance, use "disco routes move"`;
+/** Returns the `instanceName` of a primary. */
+export function primaryName({ Name, Node }: Primary): string {
+	return `${Name}@${Node}`;
+}
+
+export function describePin(primary: Primary): string {
+	return `the name stays with ${primaryName(primary)}, because other instances may have different data; start that instance, or switch to another one with "disco routes move"`;
 }

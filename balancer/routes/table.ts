@@ -18,6 +18,7 @@ import {
 } from "./ownership.ts";
 import { findPrimary, firstPrimary, pinnedPrimary, primaryToRecord } from "./primary.ts";
 import { mergeProtection } from "./protection.ts";
+import { recordStandbys, withStandbys } from "./succession.ts";
 import type { Owner, Primary, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
 
 // Builds the route table. A claim is an instance's request to serve an address. Claims compete for a place, which is an
@@ -140,7 +141,8 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 		...claim,
 		problem: describeAddressConflict(service ?? lastOwner ?? "", firstRoute, pinned),
 	}));
-	return { routes, refused, owner: ownerRecord(firstRoute, recorded, pinned) };
+	const owner = ownerRecord(firstRoute, recorded, pinned);
+	return { routes, refused, owner: owner && recordStandbys(owner, claims) };
 }
 
 /**
@@ -158,14 +160,16 @@ function ownerRecord(
 	if (route.address.wholePath === "/") return undefined;
 
 	const { address, service } = route;
-	const primary = primaryToRecord(route, pinned);
+	const primary = primaryToRecord(route, pinned, recorded?.Primary);
 	if (recorded?.Service === service && recorded.Primary === primary) return recorded;
-	return {
+	const owner = {
 		Service: service,
 		Address: routeAddressText(address),
 		...(address.scope !== undefined && { Project: address.scope }),
-		...(primary && { Primary: primary }),
 	};
+	if (primary === undefined) return owner;
+	if (primary === recorded?.Primary) return { ...recorded, ...owner };
+	return withStandbys({ ...owner, Primary: primary }, recorded?.Standbys ?? []);
 }
 
 /** Returns the numbers of a table's backends, for the next table. */

@@ -14,6 +14,13 @@ export interface Owner {
 	/** For an internal name with `ROUTE_CALLERS`, the Compose project that the address belongs to. */
 	readonly Project?: string;
 	readonly Primary?: Primary;
+	/**
+	 * The `instanceName` of each instance that has stood by while the primary existed, oldest first. These have other
+	 * data, so only `disco routes move` gives them the address.
+	 */
+	readonly Standbys?: readonly string[];
+	/** Set once the primary's container or machine has been removed. An instance that never stood by may then follow. */
+	readonly IsPrimaryRemoved?: true;
 }
 
 /** The one instance that gets the connections to `tcp://NAME.internal`. */

@@ -29,7 +29,8 @@ export function parseOwner(pair: KvPair): Owner | undefined {
 
 		const hasProject = typeof Project === "string" && /^[\w.-]+$/.test(Project);
 		const primary = parsePrimary(fields["Primary"]);
-		const owner = { Service, Address, ...(hasProject && { Project }), ...(primary && { Primary: primary }) };
+		const pin = primary && { Primary: primary, ...parseSuccession(fields) };
+		const owner = { Service, Address, ...(hasProject && { Project }), ...pin };
 		return placeName(ownedAddress(owner)) === placeOfKey(pair.Key) ? owner : undefined;
 	} catch (error) {
 		if (error instanceof SyntaxError || error instanceof DiscoError) return undefined;
@@ -41,6 +42,14 @@ function parsePrimary(value: unknown): Primary | undefined {
 	const { Node, Name, IsContainer } = (value ?? {}) as Record<string, unknown>;
 	if (typeof Node !== "string" || typeof Name !== "string") return undefined;
 	return { Node, Name, IsContainer: IsContainer === true };
+}
+
+function parseSuccession(fields: Record<string, unknown>): Pick<Owner, "Standbys" | "IsPrimaryRemoved"> {
+	const { Standbys, IsPrimaryRemoved } = fields;
+	return {
+		...(Array.isArray(Standbys) && { Standbys: Standbys.filter((name) => typeof name === "string") }),
+		...(IsPrimaryRemoved === true && { IsPrimaryRemoved }),
+	};
 }
 
 /** Returns all owner records, each with its key and its index for a check-and-set. */

@@ -255,7 +255,8 @@ export class StoredRecords {
 }
 
 function isSameOwner(one: Owner | undefined, other: Owner | undefined): boolean {
-	return one?.Service === other?.Service && isDeepStrictEqual(one?.Primary, other?.Primary);
+	const pin = (owner: Owner | undefined) => owner?.Primary && [owner.Primary, owner.Standbys, owner.IsPrimaryRemoved];
+	return one?.Service === other?.Service && isDeepStrictEqual(pin(one), pin(other));
 }
 
 function readUsers(pair: KvPair): UserList {

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import { readOwners } from "../../balancer/index.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { outcome, whileRunning } from "../support/programs.ts";
 import { countOpen, readCounters, readUntilClosed, useMachines } from "./machines.ts";
@@ -194,7 +195,7 @@ test("all machines use the first instance of a database, unless it asks to be ba
 	for (const name of ["replica", "shop"]) await expect.poll(() => db(web)).toBe(name);
 });
 
-test("a database keeps its name through a restart, until it is moved or removed", async () => {
+test("a database keeps its name through a restart, until it is moved or a new one replaces it", async () => {
 	const route = "tcp://orders.internal:15433";
 	const labels = { route, disco_project: "shop" };
 	const [real, empty] = [await database("real"), await database("empty")];
@@ -222,8 +223,16 @@ test("a database keeps its name through a restart, until it is moved or removed"
 	await m1.remove("empty");
 	m1.existing = [...m1.services.keys()];
 	m1.report();
-	await reached().toEqual(["real", "real"]);
+	const record = async () => (await readOwners(agent().client)).find(({ owner }) => owner.Address === route)?.owner;
+	await expect.poll(record).toMatchObject({ Standbys: ["real@m2"], IsPrimaryRemoved: true });
+	await status().toMatch(/stays with empty@m1.*disco routes move/);
 
+	const waiting = db(web, 15433);
+	await m1.run("orders/restored", await database("restored"), labels);
+	expect(await waiting).toBe("restored");
+	await reached().toEqual(["restored", "restored"]);
+
+	await m1.remove("restored");
 	await m2.remove("real");
 	await status().toContain("disco routes remove");
 	expect((await disco("routes", "remove", route)).exitCode).toBe(0);

@@ -23,7 +23,13 @@ const loginToken = (node: string) => ({
 const joinToken = (ID: string, UsesLeft: number, year = 2999) => ({ ID, UsesLeft, Expires: `${year}-01-01T00:00:00Z` });
 
 function pinned(Project: string | undefined, Node: string) {
-	const owner = { Service: "db", Address: "tcp://db.internal:5432", Project, Primary: { Node, Name: "db-1" } };
+	const owner = {
+		Service: "db",
+		Address: "tcp://db.internal:5432",
+		Project,
+		Primary: { Node, Name: "db-1" },
+		Standbys: ["db-1@m3"],
+	};
 	const Key = `${routeKeys.owners}db.internal${Project === undefined ? "" : `@${Project}`}:5432`;
 	return { Key, Value: btoa(JSON.stringify(owner)), ModifyIndex: 7, Flags: 0 };
 }
@@ -35,6 +41,7 @@ const cluster: Script = {
 	"GET /v1/operator/raft/configuration": { Servers: [] },
 	"GET /v1/catalog/datacenters": ["dc1"],
 	"PUT /v1/disco/cluster/gossip-key": { Reference: "new" },
+	"GET /v1/health/service/db": [],
 	[keyring]: [],
 	[agents]: [
 		{ Node: "m1", Kind: "server", JoinToken: "other" },
@@ -64,7 +71,7 @@ it("revokes all that the machine has, and replaces the gossip key before the mac
 		"POST /v1/operator/keyring",
 		"PUT /v1/operator/keyring",
 		`${leave}?prune`,
-		`DELETE /v1/kv/${routeKeys.owners}db.internal@shop:5432?cas=7`,
+		`PUT /v1/kv/${routeKeys.owners}db.internal@shop:5432?cas=7`,
 		"DELETE /v1/acl/token/login-m2",
 	]);
 	expect([result, stderr]).toEqual([0, expect.stringMatching(/^[^\n]*routes move -project=shop tcp:[^\n]*\n$/)]);

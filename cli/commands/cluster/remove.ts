@@ -16,8 +16,8 @@ const retryMs = 500;
 export const remove = simpleCommand({
 	usage: "[options] NODE",
 	about: `Remove an agent from the cluster, even while it is running. The servers close the agent's connections and reject its certificate, and its tokens are deleted. The remaining agents
-replace the gossip key, because the removed agent knows it. An internal TCP name that points to the machine, such as db.internal, moves to the oldest other instance of its service,
-even if that is an empty database. Run this on another machine. To add the machine again, empty its data directory and join with a new token. '*.dc2' removes
+replace the gossip key, because the removed agent knows it. An internal TCP name that points to the machine, such as db.internal, does not move to a standby,
+which may be an empty database; choose an instance with disco routes move. Run this on another machine. To add the machine again, empty its data directory and join with a new token. '*.dc2' removes
 datacenter dc2 with all its agents.`,
 	flags: {
 		"keep-gossip-key": { kind: "bool", usage: "Do not replace the gossip key" },
@@ -83,17 +83,17 @@ async function deleteLinkCertificate({ kv }: Client, node: string, io: CommandIo
 	}
 }
 
-/** Releases the internal names that point to the node's containers, so that other containers can take them over. */
+/** Releases the internal names that point to the node's containers, so that new containers can take them over. */
 async function releaseInternalNames(client: Client, node: string, io: CommandIo): Promise<void> {
 	const warn = (address: string, project: string | undefined) => {
 		const projectOption = project === undefined || project === "-" ? "" : ` -project=${project}`;
 		io.stderr(
-			`${address} pointed to "${node}", and now moves to the oldest other instance of its service, even if that has no data. To choose the instance, run disco routes move${projectOption} ${address} INSTANCE\n`,
+			`${address} pointed to "${node}", and does not move to a standby by itself, because that may have no data. To choose an instance, run disco routes move${projectOption} ${address} INSTANCE\n`,
 		);
 	};
 
 	try {
-		await releasePrimaries(client, (each) => each === node, warn);
+		await releasePrimaries(client, node, warn);
 	} catch (error) {
 		io.stderr(
 			`Failed to free the internal names of the node's containers: ${errorMessage(error)}. Run disco routes move to reassign them\n`,

@@ -113,7 +113,7 @@ it.each([
 	]);
 });
 
-it("remove warns that the machine's internal names move", async () => {
+it("remove warns that the machine's internal names do not move to a standby", async () => {
 	const { disco, direct } = await openTerminal({
 		"DELETE /v1/disco/cluster/agent/m2": 200,
 		"GET /v1/disco/cluster/agents": [],
@@ -121,7 +121,7 @@ it("remove warns that the machine's internal names move", async () => {
 		"GET /v1/acl/tokens": [],
 	});
 	const Primary = { Node: "m2", Name: "db-1", IsContainer: true };
-	const owner = { Service: "db", Address: "tcp://db.internal:5432", Project: "shop", Primary };
+	const owner = { Service: "db", Address: "tcp://db.internal:5432", Project: "shop", Primary, Standbys: ["db-1@m1"] };
 	await direct.kv.put(ownerKey(placeName(ownedAddress(owner))), JSON.stringify(owner));
 
 	const { code, output } = await disco("cluster remove -keep-gossip-key m2");

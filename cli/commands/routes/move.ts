@@ -1,4 +1,4 @@
-import { ownerKey, placeName, toPrimary } from "../../../balancer/index.ts";
+import { ownerKey, placeName, primaryName, readOwners, toPrimary, withStandbys } from "../../../balancer/index.ts";
 import type { Client } from "../../../client/index.ts";
 import type { MergedRoute } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
@@ -36,7 +36,12 @@ an instance's ID. Open connections stay on the previous instance, and no data is
 			// The balancers send connections to the instance that the address's owner record names as `Primary`.
 			const { Service, Project = "-" } = route;
 			const key = ownerKey(placeName({ ...address, scope: Project }));
-			await client.kv.put(key, JSON.stringify({ Service, Address: text, Project, Primary: primary }));
+			// The previous primary becomes a standby even if it is stopped, because its data goes stale from now on.
+			const { Primary: previous, Standbys = [] } =
+				(await readOwners(client)).find((each) => each.key === key)?.owner ?? {};
+			const standbys = previous === undefined ? Standbys : [...Standbys, primaryName(previous)];
+			const owner = withStandbys({ Service, Address: text, Project, Primary: primary }, standbys);
+			await client.kv.put(key, JSON.stringify(owner));
 			io.stdout(
 				`New connections to ${text} now go to ${title}. Stop the previous instance to close existing connections\n`,
 			);
@@ -60,7 +65,7 @@ async function readCandidates(client: Client, routes: readonly MergedRoute[]) {
 
 			const Meta = service.Meta ?? {};
 			const primary = toPrimary({ Node, ID, Meta });
-			const title = `${primary.Name}@${Node}`;
+			const title = primaryName(primary);
 			candidates.push({
 				route,
 				primary,

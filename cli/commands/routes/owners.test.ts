@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Client } from "../../../client/index.ts";
 import { parseRouteAddress, routeKeys } from "../../../lib/routes/index.ts";
-import { releasePrimaries, removeVacantRoute } from "./owners.ts";
+import { removeVacantRoute } from "./owners.ts";
 
 const site = "https://shop.example.com";
 const database = "tcp://db.internal:5432";
@@ -71,21 +71,4 @@ it("a removal does not guess among projects", async () => {
 it("a removal fails if the record has changed in the meantime", async () => {
 	const { client } = cluster([route(site, 0)], false);
 	expect(await removeVacantRoute(client, parseRouteAddress(site), undefined)).toBe(false);
-});
-
-it.each([
-	["each of them", [], ["a", "c"]],
-	["none that has moved in the meantime", [false], ["c"]],
-	["the first even if the second fails", [true, new Error("no leader")], ["a", "no leader"]],
-])("releases only the names of a removed machine, and reports %s", async (_, results, expected) => {
-	const { client, deleted } = cluster([], ...results);
-	const reports: unknown[] = [];
-	await releasePrimaries(
-		client,
-		(node) => node === "m1",
-		(address, project) => reports.push(address === database && project),
-	).catch(({ message }: Error) => reports.push(message));
-
-	expect(deleted).toEqual(["db.internal@a:5432 at 12", "db.internal@c:5432 at 14"]);
-	expect(reports).toEqual(expected);
 });

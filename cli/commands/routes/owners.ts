@@ -1,8 +1,10 @@
-import { placeName, readOwners } from "../../../balancer/index.ts";
+import { afterRemoval, placeName, primaryName, readOwners, toPrimary, withStandbys } from "../../../balancer/index.ts";
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
 import { readVerdict } from "../status/read-verdict.ts";
+
+const releaseAttemptsMax = 3;
 
 export const projectFlag = {
 	project: { kind: "string", usage: "Compose project, if several projects use the address" },
@@ -45,16 +47,36 @@ export async function removeVacantRoute(
 }
 
 /**
- * Releases the internal names that are pinned to a container (their primary) on a permanently removed machine, so that
- * another instance can take over. Calls `onReleased` with each address immediately, because a later one may fail.
+ * Records that the primaries of internal names on a permanently removed machine are gone, so that a container that is
+ * created later can take over. Calls `onWaiting` with each address that has standbys, which do not take over. It does so
+ * immediately, because a later write may fail. Error: `ROUTE_REFUSED` if the records keep changing.
  */
 export async function releasePrimaries(
 	client: Client,
-	isGone: (node: string) => boolean,
-	onReleased: (address: string, project: string | undefined) => void,
+	removedNode: string,
+	onWaiting: (address: string, project: string | undefined) => void,
 ): Promise<void> {
-	for (const { key, cas, owner } of await readOwners(client)) {
-		if (owner.Primary === undefined || !isGone(owner.Primary.Node)) continue;
-		if (await client.kv.delete(key, { cas })) onReleased(owner.Address, owner.Project);
+	const released = new Set<string>();
+
+	for (let attempt = 0; attempt < releaseAttemptsMax; attempt++) {
+		const records = (await readOwners(client)).filter(({ owner }) => owner.Primary?.Node === removedNode);
+
+		for (const { key, cas, owner } of records.filter((record) => !released.has(record.key))) {
+			// The balancers may not have recorded an instance that has just started.
+			const { value: entries } = await client.health.service(owner.Service);
+			const others = entries
+				.filter(({ Node }) => Node.Node !== removedNode)
+				.map(({ Node: { Node }, Service: { ID, Meta } }) => primaryName(toPrimary({ Node, ID, Meta: Meta ?? {} })));
+
+			const next = afterRemoval(withStandbys(owner, others));
+			const isWaiting = next.Primary !== undefined;
+			if (!(await (isWaiting ? client.kv.put(key, JSON.stringify(next), { cas }) : client.kv.delete(key, { cas }))))
+				continue;
+			released.add(key);
+			if (isWaiting) onWaiting(owner.Address, owner.Project);
+		}
+
+		if (records.every(({ key }) => released.has(key))) return;
 	}
+	throw new DiscoError("ROUTE_REFUSED", "their owner records keep changing");
 }

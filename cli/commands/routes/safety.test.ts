@@ -12,23 +12,35 @@ const owner = {
 };
 const key = ownerKey(placeName(ownedAddress(owner)));
 
-it.each([
-	["m1", false, 0],
-	["m1", true, 1],
-	["m2", false, 1],
-])("the removal of %s, with a concurrent move (%s), leaves %i names of m1", async (node, isMoved, count) => {
-	const { client, direct, before } = await openTerminal();
-	await direct.kv.put(key, JSON.stringify(owner));
-	if (isMoved) before(`DELETE /v1/kv/${key}`, () => direct.kv.put(key, JSON.stringify({ ...owner, Service: "db2" })));
+const waiting = { ...owner, Standbys: ["db-1@m2"], IsPrimaryRemoved: true };
+const withStandby = { ...owner, Standbys: ["db-1@m2"] };
+const moved = { ...owner, Primary: { ...owner.Primary, Node: "m2" } };
 
-	const released: string[] = [];
-	await releasePrimaries(
-		client,
-		(each) => each === node,
-		(address) => released.push(address),
-	);
-	expect(await readOwners(direct)).toHaveLength(count);
-	expect(released).toEqual(count === 0 ? [owner.Address] : []);
+it.each([
+	["frees a name without standbys", "m1", owner, undefined, []],
+	["keeps a name from its standbys", "m1", withStandby, undefined, [waiting]],
+	["notices a standby that is recorded meanwhile", "m1", owner, withStandby, [waiting]],
+	["leaves a name that is moved meanwhile", "m1", owner, moved, [moved]],
+	["leaves the names of other machines", "m2", owner, undefined, [owner]],
+])("the removal of a machine %s", async (_, node, stored, concurrent, expected) => {
+	const { client, direct, before } = await openTerminal();
+	await direct.kv.put(key, JSON.stringify(stored));
+	if (concurrent) before(`DELETE /v1/kv/${key}`, () => direct.kv.put(key, JSON.stringify(concurrent)));
+
+	const reported: string[] = [];
+	await releasePrimaries(client, node, (address) => reported.push(address));
+	expect((await readOwners(direct)).map((record) => record.owner)).toEqual(expected);
+	expect(reported).toEqual(expected[0] === waiting ? [owner.Address] : []);
+});
+
+it("the removal of a machine keeps a name from a running instance that no balancer has recorded", async () => {
+	const { client } = await openTerminal();
+	await client.kv.put(key, JSON.stringify(owner));
+	const Service = { ID: "m2:db-1:5432", Service: "db", Meta: { disco_container: "m2:db-1" } };
+	await client.catalog.register({ Node: "m2", Address: "10.0.0.2", Service });
+
+	await releasePrimaries(client, "m1", () => {});
+	expect((await readOwners(client)).map((record) => record.owner)).toEqual([waiting]);
 });
 
 it("an address stays with its owner unless a balancer reports it as vacant", async () => {
