@@ -122,8 +122,8 @@ function reviseRecord(
 	const graceMs = Math.max(route?.options.hold ?? 0, holdSecondsDefault) * 1000 * graceFraction;
 	if (owner.IsPrimaryRemoved || nowMs < missingSinceMs + graceMs) return owner;
 
-	// The balancers have also listed the instances that started after the removal, because they did not know of it. If the
-	// order of events is unknown, every instance counts as a standby.
+	// The balancers have also listed the instances that started after the removal, because they did not know of it. If
+	// the order of events is unknown, every instance counts as a standby.
 	const { Standbys = [], ...rest } = owner;
 	const standbys = [...Standbys, ...claimants].filter((name) => contemporaries?.has(name) ?? true);
 	return afterRemoval(withStandbys(rest, standbys));

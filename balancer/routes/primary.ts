@@ -36,7 +36,9 @@ export function pinnedPrimary(claims: readonly Claim[], recorded: Owner | undefi
 	return firstPrimary(claims.filter(({ instance }) => !standbys.includes(instanceName(instance)))) ?? primary;
 }
 
-/** A container also leaves the catalog when it merely stops, whereas any other instance only leaves when it is removed. */
+/**
+ * A container also leaves the catalog when it merely stops, whereas any other instance only leaves when it is removed.
+ */
 export function isPrimaryRemoved(claims: readonly Claim[], { Primary: primary, IsPrimaryRemoved }: Owner): boolean {
 	return (IsPrimaryRemoved === true || !primary?.IsContainer) && findPrimary(claims, primary) === undefined;
 }

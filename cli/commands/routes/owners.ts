@@ -48,8 +48,8 @@ export async function removeVacantRoute(
 
 /**
  * Records that the primaries of internal names on a permanently removed machine are gone, so that a container that is
- * created later can take over. Calls `onWaiting` with each address that has standbys, which do not take over. It does so
- * immediately, because a later write may fail. Error: `ROUTE_REFUSED` if the records keep changing.
+ * created later can take over. Calls `onWaiting` with each address that has standbys, which do not take over. It does
+ * so immediately, because a later write may fail. Error: `ROUTE_REFUSED` if the records keep changing.
  */
 export async function releasePrimaries(
 	client: Client,
