@@ -89,6 +89,7 @@ export class Inputs {
 			...dependencies,
 			runDir: files.paths.run,
 			masterSocket: files.paths.master,
+			mapPath: files.paths.map,
 			proxy: driver,
 			node: () => this.sources.local?.node,
 			onChange: () => this.sources.reachabilityChanged(),

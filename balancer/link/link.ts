@@ -6,6 +6,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { FileWatch } from "../../lib/node/file-watch.ts";
+import { edgeBalancerDir, edgeHandoverDir } from "../../lib/routes/local-routes.ts";
 import type { RoutesConfig } from "../../template/config/index.ts";
 import { readKey, Secret } from "../certificates/secret.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
@@ -15,6 +16,7 @@ import { LinkFiles, type SavedLink, withPublicPeers } from "./files.ts";
 import { closePeerConnections } from "./lost-connections.ts";
 import { PeerWatch } from "./peer-watch.ts";
 import { type Peer, PeerDirectory } from "./peers.ts";
+import { disconnectRemovedPeer, listPreviousWorkers, PeerHistory, type PeerTraces } from "./removed-peers.ts";
 
 const pollMs = 1_000;
 
@@ -38,6 +40,7 @@ interface Dependencies extends Omit<FollowContext, "onError"> {
 	readonly activity: Activity;
 	readonly runDir: string;
 	readonly masterSocket: string;
+	readonly mapPath: string;
 	readonly proxy: RunningProxy;
 	/** Returns this machine's node name; undefined until its registrator has reported it. */
 	readonly node: () => string | undefined;
@@ -57,6 +60,7 @@ export class Link {
 	readonly #watches = new Map<string, PeerWatch>();
 	/** The current error of each activity, by the activity's name in messages. */
 	readonly #errors = new Map<string, string | undefined>();
+	readonly #history = new PeerHistory();
 	#saved: SavedLink | undefined;
 	#wake = new AbortController();
 
@@ -69,7 +73,9 @@ export class Link {
 
 	/** Restores the saved state, so that HAProxy's first configuration already includes the link. */
 	async start(): Promise<void> {
-		await this.#apply(await this.#files.read(this.#deps.log));
+		const saved = await this.#files.read(this.#deps.log);
+		this.#history.update(saved.peers, () => false);
+		await this.#apply(saved);
 	}
 
 	/** Keeps the peers up to date. Resolves after the signal has been aborted. */
@@ -131,7 +137,25 @@ export class Link {
 		});
 
 		const node = this.#deps.node();
+		for (const [name, traces] of this.#history.update(peers, (each) => directory.isRemoved(each)))
+			if (name !== node) this.#disconnect(name, traces);
+
 		if (node) await directory.publish(node, identity, this.#config.linkPort, secret);
+	}
+
+	/** Closes the connections of a machine that has left the cluster, in the background. */
+	#disconnect(node: string, traces: PeerTraces): void {
+		const { proxy, mapPath, masterSocket, log } = this.#deps;
+		const retiredDir = this.#config.dataDir === edgeBalancerDir ? edgeHandoverDir : undefined;
+		const previousWorkers = (timeoutMs: number) => listPreviousWorkers(masterSocket, retiredDir, timeoutMs);
+
+		log.info(`closing the connections of ${node}, because it is no longer in the cluster`);
+		disconnectRemovedPeer(
+			traces,
+			() => this.#saved?.peers ?? [],
+			{ proxy, mapPath, previousWorkers },
+			this.#deps,
+		).catch((error: unknown) => log.warn(`link to ${node}: ${errorMessage(error)}`));
 	}
 
 	/** Writes the state to disk if it has changed, tests the link's port, and updates the peer monitors. */

@@ -1,5 +1,6 @@
-import { kvBytes } from "../../client/index.ts";
+import { kvBytes, type WatchQuery } from "../../client/index.ts";
 import type { NodeRecord } from "../../lib/api/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import type { Secret } from "../certificates/secret.ts";
@@ -46,7 +47,15 @@ export class PeerDirectory {
 
 		const followRecords = async () => {
 			const { links } = routeKeys;
-			for await (const pairs of followQuery(context, links, (query) => client.kv.list(links, query))) {
+			const read = async (query: WatchQuery) => {
+				const response = await client.kv.list(links, query);
+				// A hidden record would look like a machine that was removed, and its connections would be closed.
+				if (response.filteredByAcls)
+					throw new DiscoError("READ_DENIED", `the balancer's token needs key:read for all keys in ${links}`);
+				return response;
+			};
+
+			for await (const pairs of followQuery(context, links, read)) {
 				this.#encryptedRecords = new Map(pairs.map((pair) => [pair.Key.slice(links.length), kvBytes(pair).toString()]));
 				onChange();
 			}

@@ -151,6 +151,11 @@ export class HaproxyMaster {
 		return this.#createWorkerSenders(old, timeoutMs);
 	}
 
+	/** Works like `oldWorkers`, but includes the current worker. */
+	async allWorkers(timeoutMs: number): Promise<readonly ((command: string) => Promise<string>)[]> {
+		return this.#createWorkerSenders(await this.#client.askMaster(this.#path, "show proc", replyMs), timeoutMs);
+	}
+
 	/** Returns one function for each worker in the output of `show proc`, which sends it a command through the master. */
 	#createWorkerSenders(processes: string, timeoutMs: number): readonly ((command: string) => Promise<string>)[] {
 		return Array.from(

@@ -5,16 +5,16 @@
 import { DiscoError } from "../errors.ts";
 
 /**
- * HAProxy pauses a dump whenever its buffer is full. If the stream at which it paused ends meanwhile, it prints this line
- * instead of the next stream, which is still open.
+ * HAProxy pauses a dump whenever its buffer is full. If the stream at which it paused ends meanwhile, it prints this
+ * line instead of the next stream, which is still open.
  */
 const skipMarker = "*** session terminated while we were watching it ***";
 const dumpsMax = 6;
 
 /**
- * Returns all streams of a worker that are open from the call until its result. If HAProxy has skipped one, it reads the
- * dump again and merges the results. Throws the errors of `sendCommand`, and `HAPROXY_ANSWER` if the list is unreadable
- * or stays incomplete.
+ * Returns all streams of a worker that are open from the call until its result. If HAProxy has skipped one, it reads
+ * the dump again and merges the results. Throws the errors of `sendCommand`, and `HAPROXY_ANSWER` if the list is
+ * unreadable or stays incomplete.
  */
 export async function readSessions(sendCommand: (command: string) => Promise<string>): Promise<readonly Session[]> {
 	const found = new Map<string, Session>();
@@ -25,7 +25,8 @@ export async function readSessions(sendCommand: (command: string) => Promise<str
 		if (!reply.includes(skipMarker)) return parseSessions(reply);
 		for (const session of parseSessions(reply)) found.set(session.pointer, session);
 
-		// On a busy proxy, every dump may skip a stream. The short list never does, so it shows whether the merge is complete.
+		// On a busy proxy, every dump may skip a stream. The short list never does, so it shows whether the merge is
+		// complete.
 		const open = new Set(parseSessions(await sendCommand("show sess")).map(({ pointer }) => pointer));
 		missing = (missing ?? [...open]).filter((pointer) => open.has(pointer) && !found.has(pointer));
 		if (missing.length === 0) return [...found.values()].filter(({ pointer }) => open.has(pointer));
@@ -63,8 +64,17 @@ export class Session {
 
 	/** Whether it came in through a listener. The Runtime API and HAProxy's own tasks have streams too. */
 	get isFromClient(): boolean {
-		if (this.#require("frontend", /^ {2}frontend=(\S+)/m) === "GLOBAL") return false;
+		if (this.frontend === "GLOBAL") return false;
 		return Number(this.#require("listener", /^ {2}frontend=.*listener=\S+ \(id=(-?\d+)/m)) > 0;
+	}
+
+	get frontend(): string {
+		return this.#require("frontend", /^ {2}frontend=(\S+)/m);
+	}
+
+	/** The client's `ADDRESS:PORT`. It is undefined for a stream without a connection. */
+	get source(): string | undefined {
+		return /^0x.* source=(\S+)/.exec(this.#text)?.[1];
 	}
 
 	/** It is `<NONE>` until HAProxy has chosen one, like `server`. */
@@ -87,6 +97,11 @@ export class Session {
 	/** The state of the connection to the server, such as `CON` or `EST`. Before the end of the rules, it is `INI`. */
 	get serverState(): string {
 		return this.#require("scb state", /^ {2}scb=.* state=(\w+)/m);
+	}
+
+	/** Whether it has passed its backend's rules, and has not been sent to a server yet. */
+	get isConnecting(): boolean {
+		return /^(?:REQ|QUE|TAR|ASS|CON|CER|RDY)$/.test(this.serverState);
 	}
 
 	get retries(): number {

@@ -1,0 +1,82 @@
+import { expect, test } from "vitest";
+import { FakeClock } from "../../lib/env/testing/index.ts";
+import type { Peer } from "./peers.ts";
+import { disconnectRemovedPeer, PeerHistory } from "./removed-peers.ts";
+
+const m2: Peer = { node: "m2", nodeId: "2", name: "a.link", certificate: "", address: "10.0.0.2", port: 8303 };
+const traces = { names: ["a.link"], endpoints: ["10.0.0.2:8303"] };
+
+test.each<[string, Partial<Peer>, boolean]>([
+	["has left the catalog", { address: undefined }, false],
+	["has a new certificate", { name: "b.link" }, false],
+	["has a new address", { address: "10.0.0.9" }, false],
+	["was replaced by another with its name", { nodeId: "3", name: "b.link" }, true],
+])("a machine that %s (%j) loses its connections: %s", (_, change, hasLeft) => {
+	const history = new PeerHistory();
+	history.update([m2], () => false);
+	expect([...history.update([{ ...m2, ...change }], () => false)]).toEqual(hasLeft ? [["m2", traces]] : []);
+});
+
+test("a removed machine is reported once, with its earlier certificates and addresses", () => {
+	const history = new PeerHistory();
+	for (const peer of [m2, { ...m2, name: "b.link", address: undefined }]) history.update([peer], () => false);
+
+	expect([...history.update([], () => true)]).toEqual([["m2", { ...traces, names: ["a.link", "b.link"] }]]);
+	expect(history.update([], () => true).size).toBe(0);
+});
+
+/** Returns a worker with a stream from and to each of two machines. */
+function startWorker() {
+	const streams = new Map([
+		["0x1", ["link", "192.0.2.1:1", "172.17.0.2:80"]],
+		["0x2", ["link", "192.0.2.1:2", "172.17.0.2:80"]],
+		["0x3", ["web", "192.0.2.9:1", "10.0.0.2:8303"]],
+		["0x4", ["web", "192.0.2.9:2", "10.0.0.3:8303"]],
+	]);
+	const worker = { streams, hasTable: true, deleted: [] as string[], send };
+
+	async function send(command: string): Promise<string> {
+		const [verb, subject, argument = "", key = ""] = command.split(" ");
+		if (verb === "shutdown") streams.delete(argument);
+		if (verb === "del") worker.deleted.push(key);
+		if (subject === "stat") return "# pxname\n";
+		if (subject === "table" && worker.hasTable)
+			return "# table: link, type: string\n0xa: key=a.link/192.0.2.1:1 use=1\n0xb: key=c.link/192.0.2.1:2 use=1\n";
+		if (subject !== "sess") return "\n";
+
+		const dump = ([pointer, [frontend, source, server]]: [string, string[]]) =>
+			`${pointer}: source=${source}\n  frontend=${frontend} listener=? (id=1)\n  server=s addr=${server}\n`;
+		return [...streams].map(dump).join("");
+	}
+	return worker;
+}
+
+async function disconnect(previous: ReturnType<typeof startWorker>, peers: readonly Peer[] = []) {
+	const [clock, current] = [new FakeClock(), startWorker()];
+	const proxy = { ask: current.send, knowsBackend: () => clock.monotonicMs() < 3_000 };
+	const processes = { proxy, mapPath: "map", previousWorkers: async () => [previous.send] };
+	// The machine connects again before HAProxy has dropped its certificate.
+	clock.after(2_000, () => current.streams.set("0x1", ["link", "192.0.2.1:1", "172.17.0.2:80"]));
+
+	const { signal } = new AbortController();
+	const result = disconnectRemovedPeer(traces, () => peers, processes, { clock, signal }).catch(({ code }) => code);
+	await clock.advanceAsync(700_000);
+	return [await result, ...[current, previous].map(({ streams }) => [...streams.keys()].join())];
+}
+
+test("closes only the removed machine's streams, in all workers, even if another machine has the same source", async () => {
+	const previous = startWorker();
+	expect(await disconnect(previous)).toEqual([undefined, "0x2,0x4", "0x2,0x4"]);
+	expect(previous.deleted).toContain("peer://a.link/");
+});
+
+test("spares the connections to a new machine at the same address", async () => {
+	const peers = [{ ...m2, name: "new.link" }];
+	expect(await disconnect(startWorker(), peers)).toEqual([undefined, "0x2,0x3,0x4", "0x2,0x3,0x4"]);
+});
+
+test("fails if a worker does not record its connections, but closes the others", async () => {
+	const previous = startWorker();
+	previous.hasTable = false;
+	expect(await disconnect(previous)).toEqual(["HAPROXY_TIMEOUT", "0x2,0x4", "0x1,0x2,0x4"]);
+});
