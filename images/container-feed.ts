@@ -10,9 +10,13 @@ import type { ClaimedService } from "../registrator/reconcile/types.ts";
  *
  * The balancer requests the next list only after it has handled the previous one, so no queue builds up if it hangs.
  * The feed emits `change` for each new list, and `confirmed` when such a request shows that the balancer has handled
- * the latest one.
+ * the latest one. The registrator emits `attach` with the name of a container that is getting an address.
  */
-export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; confirmed: [] }> {
+export class ContainerFeed extends EventEmitter<{
+	change: [LocalContainers];
+	confirmed: [];
+	attach: [string | undefined];
+}> {
 	#containers: LocalContainers;
 	#isScheduled = false;
 

@@ -1,6 +1,7 @@
 import { type Clock, pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { checkHandoverFile, type EdgeStart, unwatchedChecksFile } from "../lib/process/edge-start.ts";
+import { edgeHandoverDir } from "../lib/routes/local-routes.ts";
 import { version } from "../lib/version.ts";
 import { edgePrograms } from "./edge.ts";
 import { agentDir } from "./edge-agent.ts";
@@ -13,7 +14,6 @@ import { exitedProgramsProbe, probeHaproxy } from "./health.ts";
 import { SelfRestarter } from "./self-restart.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
-const handoverDir = "/data/handover";
 /** A new container abandons the upgrade if its HAProxy is not listening after this time. */
 const upgradeTimeoutMs = 60_000;
 const lockPollMs = 200;
@@ -40,7 +40,7 @@ export class EdgeContainer {
 		this.#log = log;
 		this.#stop = stop;
 
-		this.#haproxies = new HaproxyProcesses(`${handoverDir}/master-${id}`, {
+		this.#haproxies = new HaproxyProcesses(`${edgeHandoverDir}/master-${id}`, {
 			client: system.haproxyClient,
 			system: system.haproxy,
 			log,
@@ -49,7 +49,7 @@ export class EdgeContainer {
 		this.#turns = new Turns({
 			id,
 			network,
-			dir: handoverDir,
+			dir: edgeHandoverDir,
 			haproxies: this.#haproxies,
 			check: (previousId) => this.#checkOptions(previousId),
 			serve: (turn) => this.#serve(turn),
@@ -81,7 +81,7 @@ export class EdgeContainer {
 
 	async #checkOptions(previousId?: string): Promise<void> {
 		const { containerId, readSettings, checkSettings } = this.#system;
-		await checkSettings(readSettings(), `${handoverDir}/check-${containerId}`, previousId, this.#log);
+		await checkSettings(readSettings(), `${edgeHandoverDir}/check-${containerId}`, previousId, this.#log);
 	}
 
 	/** Runs the programs until the turn ends. Fails with `HANDOVER_FAILED` if an upgrade does not succeed. */
@@ -107,6 +107,7 @@ export class EdgeContainer {
 			clock,
 			isCluster: settings.mode !== "single",
 			sendCommand: (command, timeoutMs) => haproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
+			previousWorkers: (timeoutMs) => this.#haproxies.previousWorkers(timeoutMs),
 			stopServing: () => this.#stopUnattendedHaproxy(),
 			log,
 		});

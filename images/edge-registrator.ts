@@ -133,6 +133,8 @@ function createHooks(
 				};
 			}),
 		onListed,
+		// This follows a pending update, which may have the container that has freed the address.
+		onAttach: (name) => void setImmediate(() => containers.emit("attach", name)),
 		onExisting: (names) => {
 			existingContainerNames = names;
 		},

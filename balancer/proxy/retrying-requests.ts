@@ -23,8 +23,7 @@ export async function readUndeliveredRequests(
 	sendCommand: (command: string) => Promise<string>,
 ): Promise<readonly UndeliveredRequest[]> {
 	return (await readSessions(sendCommand)).flatMap((stream) => {
-		const { serverState } = stream;
-		const isConnecting = /^(?:REQ|QUE|TAR|ASS|CON|CER|RDY)$/.test(serverState);
+		const { serverState, isConnecting } = stream;
 		// The status cannot tell this, because it stays 425 after a request was handed back.
 		const isAcrossLink = serverState === "EST" && stream.server.includes(".link-") && stream.awaitsResponse;
 		if (!isConnecting && !isAcrossLink) return [];

@@ -37,8 +37,7 @@ export class Isolation {
 		this.#checkedState = state;
 
 		const leaks = listening.flatMap((worker) => this.#leaks(worker));
-		for (const { server, text } of leaks)
-			if (!this.#sinceMs.has(server)) world.excuse("next owner of an address", text);
+		for (const { server, text } of leaks) if (!this.#sinceMs.has(server)) world.excuse("unresponsive HAProxy", text);
 		this.#sinceMs = new Map(leaks.map(({ server }) => [server, this.#sinceMs.get(server) ?? world.nowMs]));
 		for (const leak of leaks) if (world.nowMs > this.#toleratedUntilMs(leak)) world.fail(leak.text);
 	}

@@ -26,7 +26,7 @@ function attachedFence(isCluster = false) {
 		return command === "show servers state" ? `1\n${rows.join("")}\n` : "\n";
 	};
 	const log = vi.fn();
-	const fence = new Fence({ clock, isCluster, sendCommand, stopServing, log });
+	const fence = new Fence({ clock, isCluster, sendCommand, previousWorkers: async () => [], stopServing, log });
 	fence.containersChanged([shop, blog]);
 	fence.balancerConfirmed();
 	fence.balancerAttached(kill);
@@ -176,7 +176,14 @@ test("a new balancer keeps the ports open, and gets 30 seconds of its own", () =
 test.each([true, false])("before any change, only a cluster needs a balancer (cluster: %s)", (isCluster) => {
 	const clock = new FakeClock();
 	const stopServing = vi.fn(async () => {});
-	const fence = new Fence({ clock, isCluster, stopServing, sendCommand: vi.fn(), log: vi.fn() });
+	const fence = new Fence({
+		clock,
+		isCluster,
+		stopServing,
+		sendCommand: vi.fn(),
+		previousWorkers: vi.fn(),
+		log: vi.fn(),
+	});
 
 	fence.balancerExited();
 	clock.advance(300_000);

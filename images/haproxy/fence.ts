@@ -1,5 +1,6 @@
-import type { ContainerService } from "../../lib/catalog/container-instances.ts";
+import type { Caller, ContainerService } from "../../lib/catalog/container-instances.ts";
 import type { Timer } from "../../lib/env/index.ts";
+import { ReusedAddresses, type ReusedAddressesDependencies } from "./reused-addresses.ts";
 import { StaleServers, type StaleServersDependencies } from "./stale-servers.ts";
 
 /** A balancer that has not confirmed a change within this time is considered hung. */
@@ -20,7 +21,7 @@ const forgetMs = 12_000;
  */
 type TimerName = "kill" | "stop" | "forget";
 
-export interface FenceDependencies extends StaleServersDependencies {
+export interface FenceDependencies extends StaleServersDependencies, ReusedAddressesDependencies {
 	/** Whether routes can also change on other machines, where this process cannot see the change. */
 	readonly isCluster: boolean;
 	/** Closes HAProxy's ports. */
@@ -43,6 +44,8 @@ export class Fence {
 	#owned: ReadonlyMap<string, { readonly id: string; readonly endpoint: string }> = new Map();
 	/** Disables the servers at endpoints that HAProxy may still use for a previous owner. */
 	readonly #stale: StaleServers;
+	/** Ends the requests that are still connecting to an address when another container gets it. */
+	readonly #reused: ReusedAddresses;
 	/** Kills the balancer. Set only while a balancer controls HAProxy. */
 	#killBalancer: (() => void) | undefined;
 	// Whether the balancer has handled the latest list of containers.
@@ -52,10 +55,11 @@ export class Fence {
 	constructor(dependencies: FenceDependencies) {
 		this.#dependencies = dependencies;
 		this.#stale = new StaleServers(dependencies);
+		this.#reused = new ReusedAddresses(dependencies, (endpoints) => this.#stale.whenDisabled(endpoints));
 	}
 
-	/** Releases the endpoints that no longer belong to the same container. */
-	containersChanged(services: readonly ContainerService[]): void {
+	/** Releases the endpoints that no longer belong to the same container. `callers` lists all running containers. */
+	containersChanged(services: readonly ContainerService[], callers: readonly Caller[] = []): void {
 		// A container that is still starting counts as usable, because `disco deploy` lets the balancer use it.
 		const usable = services.filter(({ status, isStarting }) => status !== "critical" || isStarting);
 		const owned = new Map(
@@ -71,9 +75,15 @@ export class Fence {
 		for (const { id, endpoint } of this.#owned.values())
 			if (!unchangedEndpoints.has(endpoint)) this.#stale.release(endpoint, id);
 		this.#owned = owned;
+		this.#reused.containersChanged({ services, callers });
 
 		this.#isConfirmed = false;
 		this.#updateTimers();
+	}
+
+	/** Called when Docker gives a container an address. `name` is undefined for a new container. */
+	containerAttaching(name: string | undefined): void {
+		this.#reused.containerAttaching(name);
 	}
 
 	/** Called when the balancer has handled the latest list of containers. */
@@ -102,6 +112,7 @@ export class Fence {
 	close(): void {
 		this.#cancel("kill", "stop", "forget");
 		this.#stale.close();
+		this.#reused.close();
 	}
 
 	/** Starts and cancels the timers to match the current state. */

@@ -196,3 +196,17 @@ test.each([
 	expect(haproxy.polls.map(({ timeoutMs }) => timeoutMs / 1_000)).toEqual(timeouts);
 	expect([log.mock.calls.length, stale.forgetDisabled()]).toEqual([reports, false]);
 });
+
+test("a caller can wait until HAProxy has disabled the servers of an endpoint", async () => {
+	const { clock, stale, haproxy } = start(row("shop.0123abcd"));
+	const resolved = vi.fn();
+	haproxy.reply = "Denied\n";
+	stale.release(endpoint, "shop");
+	void stale.whenDisabled(new Set([endpoint])).then(resolved);
+	await clock.advanceAsync(1_000);
+	expect(resolved).not.toHaveBeenCalled();
+
+	haproxy.reply = "\n";
+	await clock.advanceAsync(250);
+	expect(resolved).toHaveBeenCalledOnce();
+});

@@ -1,7 +1,8 @@
 import { Backoff } from "../../lib/async/backoff.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
-import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { isNotListening } from "../../lib/haproxy/index.ts";
+import { readServerRows, sendExpecting } from "./server-rows.ts";
 
 /** The interval between polls. Docker needs about this long to start another container at a released address. */
 const pollMs = 250;
@@ -16,8 +17,6 @@ const bytesPerMs = 500;
 const replyTimeout = { firstMs: 1_000, maxMs: 16_000 };
 /** A failure is reported only after this many in a row, because a reload can cut off a single connection. */
 const failuresToLog = 3;
-/** The bit of `srv_admin_state` that the command `set server ... state maint` sets. */
-const maintenanceBit = 1;
 /**
  * Matches the suffix that follows the service ID in the name of a route's server (balancer/proxy/backends.ts).
  */
@@ -50,6 +49,8 @@ export class StaleServers {
 	readonly #releases = new Map<string, ReleasedEndpoint>();
 	/** Set while the polling loop is running. Aborting it cuts short the pause between two polls. */
 	#wake: AbortController | undefined;
+	/** Each function resolves a call of `whenDisabled` if that is due, and returns whether it has done so. */
+	#waiters: readonly (() => boolean)[] = [];
 	/** Set while the polls keep failing. */
 	problem: string | undefined;
 
@@ -85,6 +86,22 @@ export class StaleServers {
 		return this.#releases.size === 0;
 	}
 
+	/** Resolves once HAProxy has disabled the stale servers at these endpoints, or they are no longer released. */
+	whenDisabled(endpoints: ReadonlySet<string>): Promise<void> {
+		return new Promise((resolve) => {
+			const resolveIfDue = () => {
+				const isDue = [...endpoints].every((endpoint) => this.#releases.get(endpoint)?.wasDisabled !== false);
+				if (isDue) resolve();
+				return isDue;
+			};
+			if (!resolveIfDue()) this.#waiters = [...this.#waiters, resolveIfDue];
+		});
+	}
+
+	#resolveWaiters(): void {
+		this.#waiters = this.#waiters.filter((resolveIfDue) => !resolveIfDue());
+	}
+
 	close(): void {
 		this.#releases.clear();
 		this.#wake?.abort();
@@ -114,8 +131,10 @@ export class StaleServers {
 				}
 			}
 
+			this.#resolveWaiters();
 			await pause(Math.max(pollMs, readBytes / bytesPerMs), clock, this.#wake.signal);
 		}
+		this.#resolveWaiters();
 		this.#wake = undefined;
 		this.problem = undefined;
 	}
@@ -125,29 +144,22 @@ export class StaleServers {
 	 * those of `sendCommand`.
 	 */
 	async #disableStaleServers(timeoutMs: number): Promise<number> {
-		const sendExpecting = async (command: string, expected: RegExp) => {
-			const reply = await this.#dependencies.sendCommand(command, timeoutMs);
-			if (expected.test(reply)) return reply;
-			throw new DiscoError("HAPROXY_REFUSED", `HAProxy rejected "${command}": ${reply.split("\n")[0]}`);
-		};
+		const send = (command: string) => this.#dependencies.sendCommand(command, timeoutMs);
 
 		// Endpoints that are released during this poll may be missed, so only the current ones are marked as disabled
 		// below.
 		const pending = [...this.#releases.values()];
 
-		// The reply starts with its format version, followed by one line of space-separated columns per server.
-		const state = await sendExpecting("show servers state", /^1\n/);
-		for (const row of state.split("\n")) {
-			const { 1: backend, 3: server = "", 4: address, 6: adminState, 18: port } = row.split(" ");
-			const isDisabled = (Number(adminState) & maintenanceBit) !== 0;
-			if (isDisabled || !this.#isStale(`${address}:${port}`, server)) continue;
+		const { rows, bytes } = await readServerRows(send);
+		for (const { backend, server, endpoint, isDisabled } of rows) {
+			if (isDisabled || !this.#isStale(endpoint, server)) continue;
 
 			// "No such server" is fine, because the balancer may have removed the server meanwhile.
-			await sendExpecting(`set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
+			await sendExpecting(send, `set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
 		}
 
 		for (const release of pending) release.wasDisabled = true;
-		return state.length;
+		return bytes;
 	}
 
 	/** Returns whether the server with this name and endpoint belongs to a previous owner of the endpoint. */

@@ -7,9 +7,10 @@ export interface DockerEvent {
 	 * - `health`: the state of its HEALTHCHECK changed, or it was paused or unpaused.
 	 * - `replace`: Compose created a container that will replace it. `containerId` then has only the first 12 digits.
 	 * - `network`: it was disconnected from a network.
+	 * - `attach`: it was connected to a network, which also happens just before it starts.
 	 * - `update`: its resource limits or restart policy changed.
 	 */
-	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace" | "network" | "update";
+	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace" | "network" | "attach" | "update";
 	readonly containerId: string;
 	readonly containerName: string;
 	/** The time of the event by Docker's clock, in fractional milliseconds since the epoch. */

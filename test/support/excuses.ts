@@ -5,7 +5,6 @@ export const knownIssues = {
 	"held under other rules": "Some waiting requests fail if the new container's route has other rules",
 	"held through two updates": "if a second update stops the new container",
 	"held during a crash": "if the balancer crashes or cannot change HAProxy",
-	"next owner of an address": "A request can reach the wrong container",
 	"Docker restarts": "A restart of Docker interrupts",
 	"handed back": "if it reaches a container on another machine that is just stopping",
 	"killed stop-first": "A killed deployment can leave",
@@ -19,6 +18,10 @@ export const knownIssues = {
 /** The limits that tests tolerate. Each text is a part of the page that describes the limit. */
 export const documentedLimits = {
 	"lost machine": { page: "docs/reference/machines.md", text: "Requests to a machine that was just lost fail" },
+	"unresponsive HAProxy": {
+		page: "docs/reference/registrator.md",
+		text: "While HAProxy does not reply there, a stopped container's address stays in use",
+	},
 	"broken page": { page: "docs/reference/deploy.md", text: "If a version's probe works but another page is broken" },
 } as const;
 

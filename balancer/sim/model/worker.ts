@@ -134,6 +134,7 @@ export class Worker {
 				`  flags=0x0, conn_retries=${stream.retries ?? 0},`,
 				"  frontend=web (id=2 mode=http), listener=? (id=1)",
 				`  backend=${stream.backend} (id=3 mode=http)`,
+				"  server=<NONE> (id=-1)",
 				"  txn=0x3 status=-1",
 				`  scb=0x4 state=${stream.retries === undefined ? "INI" : "TAR"}\n`,
 			].join("\n");

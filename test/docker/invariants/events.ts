@@ -27,9 +27,7 @@ const interruption =
 async function withStranger(system: System, { site, machine }: Replica, work: () => Promise<void>): Promise<void> {
 	const stranger = { name: "stranger", site: "none", machine, isProtected: true };
 	const { docker, command } = system.edgeOf(stranger).machine;
-	const start = () => system.runContainer(stranger, `--env=INSTANCE=${JSON.stringify(stranger)}`);
-	// Only in a cluster does a connection attempt last long enough to reach the next owner of an address.
-	await (system.edges.length > 1 ? system.hit("new owner", { site, machine }, start) : start());
+	await system.runContainer(stranger, `--env=INSTANCE=${JSON.stringify(stranger)}`);
 
 	const address = await docker("inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", stranger.name);
 	const curl = command("curl", "-sf", "-m", "2", `http://${address.trim()}:5000/`);

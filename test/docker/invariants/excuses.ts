@@ -69,13 +69,6 @@ const cameBeforeItsRoute: Rule = (request, hit, history) =>
 const beganToWait: Rule = ({ status, survivors, startedMs }, { fromMs, untilMs }) =>
 	status === 503 && survivors.length === 0 && fromMs <= startedMs && startedMs <= untilMs;
 
-/** The request was connecting to the replica's address when the stranger got it. */
-const reachedNextOwner: Rule = (request, hit) =>
-	overlaps(request, hit) &&
-	hit.sites.includes(request.site) &&
-	request.replica?.name === "stranger" &&
-	request.replica.machine === hit.machine;
-
 /** The excuses of each kind of hit. A pause has none, because a paused replica responds when it continues. */
 const rules: readonly (readonly [Hit["kind"], Rule, Excuse])[] = [
 	["new site", cameBeforeItsRoute, "no instance"],
@@ -85,7 +78,6 @@ const rules: readonly (readonly [Hit["kind"], Rule, Excuse])[] = [
 	["kill", wasInFlight, "in flight"],
 	["kill", wasSentBeforeDetection, "lost machine"],
 	["disconnect", wasInFlight, "in flight"],
-	["new owner", reachedNextOwner, "next owner of an address"],
 	["outage", lostItsEntrance, "entrance down"],
 	["outage", neededTheMachine, "no instance"],
 	["power cut", lostItsEntrance, "entrance down"],

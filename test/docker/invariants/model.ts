@@ -39,7 +39,6 @@ export interface Hit {
 		| "kill"
 		| "pause"
 		| "disconnect"
-		| "new owner"
 		| "outage"
 		| "power cut"
 		| "Docker restart"

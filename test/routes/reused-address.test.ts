@@ -1,0 +1,132 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { Fence } from "../../images/haproxy/fence.ts";
+import type { ContainerService } from "../../lib/catalog/container-instances.ts";
+import { HaproxyMaster, nodeHaproxyClient, readSessions } from "../../lib/haproxy/index.ts";
+import { nodeClock } from "../../lib/node/index.ts";
+import { useMachines } from "./machines.ts";
+import { startApplication } from "./support.ts";
+
+// In a cluster, a connection attempt lasts four seconds, during which the kernel repeats its SYN.
+const { m1, network } = useMachines();
+const host = `${network}.2`;
+
+const sendCommand = (command: string) =>
+	nodeHaproxyClient.ask({ path: join(m1.dir, "run/haproxy.sock") }, command, 10_000);
+const oldWorkers = () => new HaproxyMaster(nodeHaproxyClient, join(m1.dir, "run/master.sock")).oldWorkers(10_000);
+const stranger = { name: "stranger", project: "", services: [], addresses: [host] };
+
+/** Starts the fence that process 1 would run, and returns a function that reports the containers to it. */
+function startFence() {
+	const fence = new Fence({
+		...{ clock: nodeClock, isCluster: true, sendCommand, previousWorkers: oldWorkers },
+		...{ stopServing: async () => {}, log() {} },
+	});
+	onTestFinished(() => fence.close());
+	return (...callers: (typeof stranger)[]) => fence.containersChanged([...m1.services.values()], callers);
+}
+
+/** Starts a container. Its `crash` makes the address drop all packets, by filling the backlog of a frozen process. */
+async function startCrashingContainer(name: string) {
+	const script = `const server = require("http").createServer((_, response) => response.setHeader("connection", "close").end());
+		server.listen({ host: "${host}", port: 0, backlog: 1 }, () => console.log(String(server.address().port)));`;
+	const child = spawn(process.execPath, ["-e", script]);
+	onTestFinished(() => void child.kill("SIGKILL"));
+	const Port = Number(String(await once(child.stdout, "data")));
+
+	await m1.run(name, { Address: host, Port }, { route: `http://${name}.test`, route_probe: "false" });
+	await m1.balancer.until(`http://${name}.test/`, 200);
+
+	const crash = () => {
+		child.kill("SIGSTOP");
+		for (let count = 0; count < 8; count++) {
+			const filler = connect(Port, host).on("error", () => {});
+			onTestFinished(() => void filler.destroy());
+		}
+	};
+	const freeAddress = () => child.kill("SIGKILL") && once(child, "exit");
+	return { Port, crash, freeAddress };
+}
+
+async function sendOrder(name: string) {
+	const ask = m1.balancer.ask(`http://${name}.test/`, { method: "POST", body: "order" });
+	const status = ask.then(
+		(response) => response.status,
+		() => "closed",
+	);
+	await expect
+		.poll(async () => (await readSessions(sendCommand)).some((each) => each.serverState === "CON"))
+		.toBe(true);
+	return { status };
+}
+
+test.each(["current", "previous"])(
+	"a request that the %s worker is connecting does not reach the next owner of a crashed container's address",
+	async (name) => {
+		const [report, container] = [startFence(), await startCrashingContainer(name)];
+		report();
+		container.crash();
+		const { status } = await sendOrder(name);
+
+		if (name === "previous") {
+			const reloads = await m1.balancer.reloads();
+			const labels = { route: "http://packed.test", route_compress: "true" };
+			await m1.run("packed", { Address: `${network}.3`, Port: 1 }, labels);
+			await expect.poll(() => m1.balancer.reloads()).toBeGreaterThan(reloads);
+		}
+
+		await m1.remove(name);
+		report();
+		const arrivals: unknown[] = [];
+		const nextOwner = createServer(({ method }, response) => response.end(String(arrivals.push(method))));
+		onTestFinished(() => void nextOwner.close());
+		await container.freeAddress();
+		await once(nextOwner.listen(container.Port, host), "listening");
+
+		expect([await status, arrivals]).toEqual(["closed", []]);
+	},
+);
+
+test("a request that is connecting to a container that stops in an orderly way is retried at its successor", async () => {
+	const [report, container] = [startFence(), await startCrashingContainer("shop")];
+	container.crash();
+	const { status } = await sendOrder("shop");
+	m1.services.set("shop", { ...(m1.services.get("shop") as ContainerService), status: "maintenance" });
+	report();
+	await m1.remove("shop");
+	report();
+	await container.freeAddress();
+
+	const successor = await startApplication(host, "successor");
+	onTestFinished(() => successor.close());
+	await m1.run("shop/successor", successor, { route: "http://shop.test" });
+	report();
+	expect([await status, successor.posts]).toEqual([200, ["order"]]);
+});
+
+test("a request that has reached a container is finished, whatever happens to its address", async () => {
+	const report = startFence();
+	const slow = createServer(({ url }, response) => url === "/" && response.end());
+	onTestFinished(() => void slow.close());
+	await once(slow.listen(0, host), "listening");
+	await m1.run("slow", { Address: host, Port: (slow.address() as AddressInfo).port }, { route: "http://slow.test" });
+	await m1.balancer.until("http://slow.test/", 200);
+
+	const arrival = new Promise<ServerResponse>((resolve) =>
+		slow.on("request", ({ url }, response) => url === "/slow" && resolve(response)),
+	);
+	report();
+	const reply = m1.balancer.ask("http://slow.test/slow");
+	const response = await arrival;
+	m1.services.delete("slow");
+	report(stranger);
+	await m1.remove("slow");
+	await m1.balancer.report("http://slow.test", "slow", ({ Instances }) => Instances.length === 0);
+
+	response.end("finished");
+	expect((await reply).text).toBe("finished");
+});
