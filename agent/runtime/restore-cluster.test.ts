@@ -20,3 +20,12 @@ it.each([
 	expect(restored.flatMap(({ kind, value }) => (kind === "check" ? [value.status] : []))).toEqual(statuses);
 	expect(restored.flatMap(({ kind, value }) => (kind === "kv" ? [value.key] : []))).toEqual(keys);
 });
+
+it("an internal name of a lost node stays away from its standbys", () => {
+	const owner = { Primary: { Node: "server" }, Standbys: ["db@client"] };
+	const record = { kind: "kv", value: { key: `${routeKeys.owners}db`, value: Buffer.from(JSON.stringify(owner)) } };
+
+	const restored = withLostNodesFailed([records[0], record] as SnapshotRecord[], true);
+	const owners = restored.flatMap(({ kind, value }) => (kind === "kv" ? [JSON.parse(String(value.value))] : []));
+	expect(owners).toEqual([{ ...owner, IsPrimaryRemoved: true }]);
+});

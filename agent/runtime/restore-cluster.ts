@@ -82,8 +82,12 @@ export function withLostNodesFailed(
 			return [{ kind, value: { ...value, status: "critical", output: "The cluster was restored without this agent" } }];
 		if (kind !== "kv" || !value.key.startsWith(routeKeys.owners)) return [record];
 
-		// This key pins an internal name to an instance. Drop it if that instance was on a lost node.
-		const primary = asObject(parseObject(Buffer.from(value.value).toString())["Primary"]);
-		return lostNodes.has(primary["Node"]) ? [] : [record];
+		// This key pins an internal name to an instance.
+		const owner = parseObject(Buffer.from(value.value).toString());
+		if (!lostNodes.has(asObject(owner["Primary"])["Node"])) return [record];
+
+		// Its standbys have other data, so they must remain excluded.
+		const released = Buffer.from(JSON.stringify({ ...owner, IsPrimaryRemoved: true }));
+		return owner["Standbys"] === undefined ? [] : [{ kind, value: { ...value, value: released } }];
 	});
 }
