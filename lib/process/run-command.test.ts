@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
 import { toInvocation } from "./command.ts";
 import { runCommand } from "./run-command.ts";
@@ -18,6 +19,22 @@ describe("commands", () => {
 	])("%j fails", async (command, message) => {
 		await expect(runCommand(command, { environment, timeoutMs: 5_000 })).rejects.toThrow(message);
 	});
+
+	it.skipIf(process.platform !== "linux").for([false, true])(
+		"without a free descriptor, a command counts as not started (capture: %s)",
+		(capture) => {
+			const script = `
+				import { openSync } from "node:fs";
+				import { classifyCommandError } from "./lib/process/attempts.ts";
+				import { runCommand } from "./lib/process/run-command.ts";
+				await import("execa");
+				try { for (;;) openSync("/dev/null"); } catch {}
+				const options = { environment: {}, timeoutMs: 0, capture: ${capture} };
+				console.log(await runCommand({ text: "exit 0" }, options).catch(classifyCommandError));`;
+			const node = [process.execPath, "--import=tsx", "--input-type=module", "-e", script];
+			expect(String(execFileSync("sh", ["-c", 'ulimit -n 256 && exec "$@"', "sh", ...node]))).toBe("unstarted\n");
+		},
+	);
 
 	it("the timeout kills all processes that a command has started", async () => {
 		const run = runCommand({ text: "sleep 60; true" }, { environment, timeoutMs: 100 });

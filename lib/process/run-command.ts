@@ -1,3 +1,6 @@
+import type { ChildProcess } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { once } from "node:events";
 import { closeSync } from "node:fs";
 import { formatDuration } from "../duration.ts";
 import { DiscoError, errorMessage } from "../errors.ts";
@@ -27,31 +30,38 @@ export async function runCommand(
 ): Promise<void> {
 	const invocation = toInvocation(command);
 	const { file, args, displayText } = invocation;
-	// Loading the library needs a descriptor too.
-	const { execa } = await import("execa").catch((cause: unknown) => {
+	const throwUnstarted = (cause: unknown): never => {
 		throw new DiscoError("COMMAND_UNKNOWN", `command "${displayText}": ${errorMessage(cause)}`, { cause });
-	});
+	};
+	// Loading the library needs a descriptor too.
+	const { execa } = await import("execa").catch(throwUnstarted);
 
 	// To capture the output, prefer a real pipe, and fall back to execa's own.
 	const pipe = options.capture === true ? await openPipe("output") : undefined;
 	const outputTarget = pipe?.childEnd ?? "pipe";
-	const child = execa(file, args, {
-		...(options.capture === true
-			? // The casts are needed because execa's types only allow descriptors up to 9.
-				{
-					stdin: "ignore",
-					stdout: outputTarget as "pipe",
-					stderr: outputTarget as "pipe",
-					all: true,
-					maxBuffer: capturedLengthMax,
-				}
-			: { stdio: "inherit" }),
-		env: options.environment,
-		extendEnv: false,
-		reject: false,
-		// Run the command in its own process group, so that a timeout also kills the processes that the shell has started.
-		detached: true,
-		cleanup: false,
+	const start = () =>
+		execa(file, args, {
+			...(options.capture === true
+				? // The casts are needed because execa's types only allow descriptors up to 9.
+					{
+						stdin: "ignore",
+						stdout: outputTarget as "pipe",
+						stderr: outputTarget as "pipe",
+						all: true,
+						maxBuffer: capturedLengthMax,
+					}
+				: { stdio: "inherit" }),
+			env: options.environment,
+			extendEnv: false,
+			reject: false,
+			// Run the command in its own process group, so that a timeout also kills the processes that the shell has started.
+			detached: true,
+			cleanup: false,
+		});
+	const { child } = await catchStartError(start).catch((cause: unknown) => {
+		if (pipe !== undefined) closeSync(pipe.childEnd);
+		pipe?.parentEnd.destroy();
+		return throwUnstarted(cause);
 	});
 
 	let hasTimedOut = false;
@@ -93,6 +103,27 @@ export async function runCommand(
 		path,
 	);
 	throw new DiscoError("COMMAND_UNKNOWN", `command "${displayText}": ${reason}`, { cause: result });
+}
+
+/**
+ * Calls execa, and rejects with the system's error if no descriptor is free. execa then throws a TypeError, and leaves
+ * that error without a listener, which would end this process.
+ */
+async function catchStartError<Child>(start: () => Child): Promise<{ readonly child: Child }> {
+	let created: ChildProcess | undefined;
+	const onCreated = (message: unknown) => {
+		created = (message as { process: ChildProcess }).process;
+	};
+
+	subscribe("child_process", onCreated);
+	try {
+		return { child: start() };
+	} catch (error) {
+		if (created === undefined || created.pid !== undefined) throw error;
+	} finally {
+		unsubscribe("child_process", onCreated);
+	}
+	throw (await once(created, "error"))[0];
 }
 
 /** Reads a running command's pipe until it closes, and returns the last `capturedLengthMax` characters. */

@@ -39,7 +39,7 @@ export function watchTerminal(): void {
 
 	stopWitness = () => {
 		shell.ref();
-		shell.stdin.destroy();
+		shell.stdin?.destroy();
 		return signalNumber;
 	};
 

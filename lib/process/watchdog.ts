@@ -24,7 +24,8 @@ export function startWatchdog(target: number, killTimeoutMs: number, onError: (e
 	// The watchdog runs in its own session, so that it survives signals sent to our process group.
 	const shell = spawn("/bin/sh", args, { env, detached: true, stdio: ["pipe", "ignore", "ignore"] });
 	shell.on("error", onError);
-	shell.stdin.on("error", onError);
+	// Without a free descriptor, the shell has no streams.
+	shell.stdin?.on("error", onError);
 
-	return () => shell.stdin.end("\n");
+	return () => shell.stdin?.end("\n");
 }
