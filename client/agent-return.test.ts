@@ -17,7 +17,8 @@ function watchAbsentAgent(count: number, options: Partial<WatchOptions> = {}) {
 
 	const request = async ({ path }: { readonly path: string }) => {
 		world.requests.push(path);
-		if (world.agent === "away") throw new DiscoError("AGENT_UNREACHABLE", "refused", { retryable: true });
+		if (world.agent === "away" && path !== "/on-old-connection")
+			throw new DiscoError("AGENT_UNREACHABLE", "refused", { retryable: true });
 		if (path === "/unknown-datacenter" || (path === "/data" && world.agent === "electing"))
 			throw new HttpStatusError(500, "", "no answer");
 		return { status: 200, headers: {}, body: Buffer.from(world.agent === "serving" ? '"10.0.0.1:8300"' : '""') };
@@ -58,6 +59,17 @@ test("an agent that stays away gets one request every two seconds, and none once
 	world.requests.length = 0;
 	await world.clock.advanceAsync(60_000);
 	expect(world.requests).toEqual([]);
+});
+
+test("if only an old connection works, its responses do not make the watches ask without a pause", async () => {
+	const world = watchAbsentAgent(1);
+	await world.clock.advanceAsync(100_000);
+	world.requests.length = 0;
+	for (let each = 0; each < 100; each++) {
+		await world.requester.request({ path: "/on-old-connection" });
+		await world.clock.advanceAsync(10);
+	}
+	expect(world.requests.filter((path) => path === "/data")).toHaveLength(1);
 });
 
 test("the response to any request ends the pauses", async () => {

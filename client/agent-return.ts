@@ -20,6 +20,8 @@ export class AgentReturn {
 	#condition: number = condition.serving;
 	/** When a request last found the agent unreachable. */
 	#askedAtMs = Number.NEGATIVE_INFINITY;
+	/** When a response to another request than a probe last ended the pauses. */
+	#answeredAtMs = Number.NEGATIVE_INFINITY;
 	/** Stops the probes. It is set while they run. */
 	#probing: AbortController | undefined;
 
@@ -30,7 +32,13 @@ export class AgentReturn {
 
 	/** Reports that the agent has responded to any request. */
 	answered(): void {
-		if (this.#condition === condition.silent) this.#observe(condition.withoutLeader);
+		if (this.#condition !== condition.silent) return;
+
+		// An old connection can work while new ones fail, as without a free descriptor. Its responses come quickly.
+		const nowMs = this.#clock.monotonicMs();
+		if (nowMs < this.#answeredAtMs + probeIntervalMs) return;
+		this.#answeredAtMs = nowMs;
+		this.#observe(condition.withoutLeader);
 	}
 
 	/** Reports that a request has failed. */
