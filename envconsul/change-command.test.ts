@@ -1,6 +1,9 @@
+import { existsSync } from "node:fs";
 import { expect, it } from "vitest";
+import { FakeClock } from "../lib/env/testing/index.ts";
 import { silentLogger as logger } from "../lib/log/index.ts";
 import { nodeClock as clock } from "../lib/node/index.ts";
+import { eventually } from "../test/support/programs.ts";
 import { scratchDir } from "../test/support/scratch.ts";
 import { readCache } from "./cache.ts";
 import { ChangeCommand } from "./change-command.ts";
@@ -37,4 +40,36 @@ it.each([
 	expect(dir.isPrivate("env")).toBe(true);
 	expect(readCache(dir.path("cache"))?.get("A")).toBe(cache);
 	expect(await outputs.compare(desired("new"), config)).toBe(state);
+});
+
+it("a command is reported once it has run for a minute, and until it ends", async () => {
+	const dir = scratchDir();
+	const config = buildConfig(parseCommandLine(["-prefix=app", `-file=${dir.path("env")}`], false).layer, {
+		environment: {},
+		client: {},
+		once: true,
+		compat: false,
+	});
+	const time = new FakeClock();
+	const outputs = new Outputs(logger, () => {});
+	const command = new ChangeCommand({
+		path: process.env["PATH"],
+		clock: { ...clock, monotonicMs: () => time.monotonicMs() },
+		logger,
+		outputs,
+	});
+
+	const applying = command.apply({
+		line: `cd '${dir.path("")}'; touch begun; until test -e end; do sleep 0.05; done`,
+		next: desired("new"),
+		config,
+		isSuperseded: () => false,
+		environmentFor: () => new Map(),
+	});
+	await eventually("the start", () => existsSync(dir.path("begun")));
+	expect(command.delay).toBeUndefined();
+	await eventually("the report", () => time.advanceAsync(60_000).then(() => command.delay));
+
+	dir.write("end", "");
+	expect([await applying, command.delay]).toEqual(["applied", undefined]);
 });

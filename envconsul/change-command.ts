@@ -54,6 +54,9 @@ interface RunResult {
 	readonly reason: string;
 }
 
+/** After this time, a running command is reported, because it may hang. */
+const slowMs = 60_000;
+
 /** Applies changes with the command of `-on-change exec=...`. */
 export class ChangeCommand {
 	readonly #dependencies: Dependencies;
@@ -65,6 +68,7 @@ export class ChangeCommand {
 	/** Cuts the delay before a retry short if the retry is no longer needed. */
 	#wakeIfObsolete: (() => void) | undefined;
 	#hasFailed = false;
+	#startedAtMs = 0;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -73,6 +77,12 @@ export class ChangeCommand {
 	/** Whether the last run did not succeed. */
 	get hasFailed(): boolean {
 		return this.#hasFailed;
+	}
+
+	/** Says that the command has been running for long, if it has. */
+	get delay(): string | undefined {
+		const isSlow = this.#running !== undefined && this.#dependencies.clock.monotonicMs() - this.#startedAtMs >= slowMs;
+		return isSlow ? "the -on-change command has been running for more than a minute" : undefined;
 	}
 
 	/** Clears the failure, because restarting the child has made it irrelevant. */
@@ -226,6 +236,7 @@ export class ChangeCommand {
 		const timers = [stopAfter(timeoutMs, `did not finish within ${formatDuration(timeoutMs)} (exec.timeout)`)];
 
 		this.#running = program;
+		this.#startedAtMs = clock.monotonicMs();
 		this.#interrupt = () => void timers.push(stopAfter(graceMs, "was stopped, because disco-env is exiting"));
 		if (this.#isClosing) this.#interrupt();
 

@@ -130,7 +130,7 @@ class ChildRunner implements Runner {
 			logger,
 			needsUpdate: () => this.#isOutdated(),
 			hasFallback: () => this.#desiredVariables() !== undefined,
-			problem: () => this.#problem() ?? this.#heldBackText(),
+			problem: () => this.#problem() ?? this.#heldBackText() ?? this.#changeCommand.delay,
 			onChange: () => void this.#update(),
 			onFailure: (error) => this.#fail(error),
 		});
