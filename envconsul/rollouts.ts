@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 
 // The record of failed restarts, which the processes with one restart lock share. After a failure, the rollout is
-// halted until a process has become ready. A `version` identifies the sources' data (`responsesVersion`), and the record
-// has only hashes of it.
+// halted until a process has become ready. A `version` identifies the sources' data (`responsesVersion`), and the
+// record has only hashes of it.
 
 /** The rollout of one version of the variables, with its number of failed restarts. */
 export interface Rollout {

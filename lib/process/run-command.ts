@@ -54,7 +54,7 @@ export async function runCommand(
 			env: options.environment,
 			extendEnv: false,
 			reject: false,
-			// Run the command in its own process group, so that a timeout also kills the processes that the shell has started.
+			// Run the command in its own process group, so that a timeout also kills what the shell has started.
 			detached: true,
 			cleanup: false,
 		});
