@@ -1,8 +1,9 @@
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { HaproxyBackendConfig } from "../config/index.ts";
 import { assignServers, type Placement } from "./assignment.ts";
 import type { Instance } from "./instances.ts";
 import { freeSlotAddress } from "./section.ts";
-import type { Server } from "./server.ts";
+import { endpointText, type Server } from "./server.ts";
 import { serverId, stableIdOption } from "./server-options.ts";
 
 /** Everything that a file says about a backend, apart from its current servers. */
@@ -27,6 +28,8 @@ export class Backend {
 	readonly #config: Pick<HaproxyBackendConfig, "mode" | "slots">;
 	readonly #identify: (name: string) => unknown;
 	#placements: readonly Placement[] = [];
+	/** The key of the instance that has moved away from each endpoint. */
+	readonly #formerOwners = new BoundedMap<string, string>({ entriesMax: 1000 });
 	/** Whether servers may be added to the running HAProxy. */
 	mayAdd: boolean;
 	/** The number of instances for which no server was available. */
@@ -71,8 +74,30 @@ export class Backend {
 
 	#assign(instances: readonly Instance[], canAdd: boolean): void {
 		const assignment = assignServers(this.#placements, instances, canAdd, this.#spec.reserved, this.#identify);
+		this.#recordMoves(assignment.placements, instances);
 		this.#placements = assignment.placements;
 		this.unplaced = assignment.unplaced.length;
+	}
+
+	#recordMoves(placements: readonly Placement[], instances: readonly Instance[]): void {
+		const previous = new Map(this.#placements.map((placement) => [placement.name, placement]));
+
+		for (const { name, key, address, port } of placements) {
+			const old = previous.get(name);
+			if (old === undefined || (old.address === address && old.port === port)) continue;
+
+			// A server from a file has no key. Its name alone could also be that of an instance on another machine.
+			const isNamesake = (each: Instance) => each.key === key && (each.label === name || each.longLabel === name);
+			const isSameInstance =
+				old.key === undefined ? old.address === address && instances.some(isNamesake) : old.key === key;
+			if (key !== undefined && isSameInstance) this.#formerOwners.set(endpointText(old), key);
+		}
+	}
+
+	/** Returns whether the instance that has this server's name now has had its endpoint before. */
+	hasMovedFrom(old: Server): boolean {
+		const key = this.#formerOwners.get(endpointText(old));
+		return key !== undefined && this.#placements.some((each) => each.name === old.name && each.key === key);
 	}
 
 	#provideSlots(instances: readonly Instance[]): void {

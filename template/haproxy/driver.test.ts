@@ -45,7 +45,14 @@ async function prepare() {
 
 	function createDriver() {
 		const rewrite = async (text: string) => dir.write("cfg", text);
-		const destination = { reloadedBy: "command", loadTimeoutMs: 1, waitMs: 0, canRepair: false, rewrite } as const;
+		const destination = {
+			reloadedBy: "command",
+			loadTimeoutMs: 1,
+			waitMs: 0,
+			canRepair: false,
+			verifies: false,
+			rewrite,
+		} as const;
 		const driver = new Driver(defaultHaproxyConfig(dir.path("cfg")), destination, new Map(), {
 			client: agent.client,
 			clock: nodeClock,
@@ -151,6 +158,6 @@ it.each([
 	dir.write("cfg", dir.read("cfg") + edit);
 
 	await expect.poll(() => due).toContain(driver);
-	await driver.maintain("succeeded");
+	await driver.maintain("succeeded", /* isStuck */ false);
 	expect(dir.read("cfg").includes("10.0.0.1:1")).toBe(hasServers);
 });

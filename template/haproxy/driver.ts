@@ -8,7 +8,7 @@ import { Connection } from "./connection.ts";
 import { type ConfigFile, parseConfigFile } from "./file-layout.ts";
 import { LoadedMark, type LoadedStructure, readRegularFile } from "./loaded-mark.ts";
 import type { PublishedBackend } from "./published-backend.ts";
-import { ReloadState, type Trouble } from "./reload-state.ts";
+import { type Phase, ReloadState, type Trouble } from "./reload-state.ts";
 import type { ServersByBackend } from "./running-process.ts";
 import { type FoundSection, joinFile, parseSectionServers } from "./section.ts";
 import { reloadsWarning, ServerLines } from "./server-lines.ts";
@@ -56,24 +56,9 @@ export class Driver {
 	#newest = this.#disk.file;
 	/** The mark of an earlier run, while we start. */
 	#inherited: LoadedStructure | undefined;
-	/** The last structure that HAProxy has not loaded although the reload seemed to succeed. */
-	#ignoredStructure: string | undefined;
 	#rewriteTimer: Timer | undefined;
 	#isRewriteDue = false;
-	#lateLoad: "none" | "possible" | "seen" = "none";
 	#hasReportedTrouble = false;
-	#hasRecovered = false;
-	/** Whether `-once` has used its only repair. */
-	#hasRepaired = false;
-	/** The last file that HAProxy is known to have had, with all of its servers. */
-	#working: ConfigFile | undefined;
-	/**
-	 * The file with the old servers, while a repair loads new ones that the socket could not apply. HAProxy is in sync
-	 * after that reload, but `verify` may still fail.
-	 */
-	#restorable: ConfigFile | undefined;
-	/** A text that was rolled back. It is not written again until the servers change, or the socket can apply them. */
-	#rejectedText: string | undefined;
 	#reloads = 0;
 
 	constructor(
@@ -101,7 +86,6 @@ export class Driver {
 			allowsHostNames: !hasBlock,
 			holdsFirstResult: hasBlock && !once && !passive,
 			onChange: (backend) => {
-				this.#rejectedText = undefined;
 				this.#scheduleRewrite();
 				return Promise.all(this.#connections.map((connection) => connection.update(backend)));
 			},
@@ -122,14 +106,13 @@ export class Driver {
 	async #start(): Promise<void> {
 		const file = this.#readFile();
 		this.#inherited = this.isActive && this.destination !== undefined ? this.#mark.read() : undefined;
-		this.#state.isDue = this.#inherited !== undefined;
 
 		this.#newest = this.#inherited?.structure ? parseConfigFile(this.#inherited.structure) : file;
 		this.#connect();
 		await this.#sync();
+		if (this.#inherited !== undefined) this.#state.written("newStructure");
 		this.#inherited = undefined;
 		this.#setDisk(file);
-		this.#working = file;
 	}
 
 	/** Returns whether an HAProxy has replied. */
@@ -170,29 +153,51 @@ export class Driver {
 	async prepareWrite(text: string) {
 		await this.start();
 		const file = parseConfigFile(text, text === this.lines.output?.text ? this.lines.output : this.#disk.file);
-		const isNewStructure = file.structure !== this.#disk.file.structure;
+		const change = await this.#classify(file);
+		const phases = [change, this.#state.phase];
 
 		return {
-			needsReload: isNewStructure || this.#state.isDue,
+			needsReload: phases.some((phase) => phase !== "applied"),
+			hasOnlyServers: phases.includes("newServers") && !phases.includes("newStructure"),
 			before: async () => {
-				if (isNewStructure) await this.#expectProcess(file);
+				if (change !== "applied") await this.#expectProcess(file);
 			},
 			after: () => {
-				if (text !== this.#disk.file.text) this.#restorable = undefined;
-				this.#state.isDue ||= isNewStructure;
-				if (this.#state.isDue) this.#lateLoad = "possible";
+				if (file.text !== this.#disk.file.text || this.#state.isDue) this.#state.written(change);
 				this.#setDisk(file);
 			},
 		};
 	}
 
+	/** Returns the phase that the write of this file begins. */
+	async #classify(file: ConfigFile): Promise<Phase> {
+		if (file.structure !== this.#disk.file.structure) return "newStructure";
+		if (file.text === this.#disk.file.text || !this.#verifiesReloads) return "applied";
+
+		// Only an attempt shows whether the socket accepts the servers. A hung HAProxy must not delay the file.
+		if (this.#findSocketTrouble()?.kind !== "down") await this.#sync();
+		return this.#areServersText ? "newServers" : "applied";
+	}
+
+	/** `-exec` does not count, because `verify` runs before it and so cannot judge what it loads. */
+	get #verifiesReloads(): boolean {
+		return this.destination?.reloadedBy === "command" && this.destination.verifies;
+	}
+
 	/**
-	 * Whether HAProxy may be serving, but gets new servers only through the template's command. `-exec` does not count,
-	 * because `verify` runs before it and so cannot judge the new servers.
+	 * Whether the servers are ordinary text of the template, which the runner writes, verifies and rolls back. That
+	 * is so if only a reload can change them, and the file on the disk is fit to go back to.
 	 */
-	get #lacksRuntimeApi(): boolean {
+	get #areServersText(): boolean {
 		const kind = this.#findSocketTrouble()?.kind;
-		return this.destination?.reloadedBy === "command" && (kind === "unseen" || kind === "differs");
+		const needsReload = kind === "differs" || (kind === "unseen" && !this.#isStart);
+		if (!this.#verifiesReloads || (!needsReload && this.#state.phase !== "newServers")) return false;
+		return this.#mayRestoreServers(this.#disk.file);
+	}
+
+	/** After a reboot, the file exists but HAProxy does not run, so the first reload is probably its start. */
+	get #isStart(): boolean {
+		return this.#findTrouble()?.kind === "unseen" && !this.#state.hasEverApplied && !this.#deps.once;
 	}
 
 	/** Returns whether loading this older file would bring back no instance that is gone, critical or in maintenance. */
@@ -201,12 +206,6 @@ export class Driver {
 			const backend = this.#disk.backends.get(section.backend);
 			return parseSectionServers(section).every((server) => backend?.mayRestore(server) === true);
 		});
-	}
-
-	/** Records that the command is due without a new structure. Returns whether that repeats a repair. */
-	#expectReload(text: string): boolean {
-		for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
-		return this.#state.beginRepair(text);
 	}
 
 	/** Looks at the processes before the file changes, so that only later ones count as having loaded the new text. */
@@ -235,7 +234,7 @@ export class Driver {
 			text: this.#disk.file.structure,
 			loadedText: connection.loaded.file.structure,
 			pid: connection.status().Pid ?? 0,
-			hasFailed: this.#disk.file.structure === this.#ignoredStructure,
+			hasFailed: this.#state.hasIgnored(this.#disk.file.structure),
 		});
 		if (obstacle !== undefined)
 			throw new DiscoError("HAPROXY_NOT_LOADED", `${this.#config.file}: not reloading HAProxy, because ${obstacle}`);
@@ -243,7 +242,7 @@ export class Driver {
 
 	/** Waits for a new process on each socket that worked before the reload. Error: `HAPROXY_NOT_LOADED`. */
 	async confirm(signal = this.#abort.signal): Promise<void> {
-		const isRetry = this.isReloadedByExec && this.#disk.file.structure === this.#ignoredStructure;
+		const isRetry = this.isReloadedByExec && this.#state.hasIgnored(this.#disk.file.structure);
 		const timeoutMs = isRetry ? execRetryTimeoutMs : (this.destination?.loadTimeoutMs ?? 0);
 		const pending = () => this.#connections.filter((each) => each.awaitsProcess && this.#mustLoad(each));
 		this.#reloads++;
@@ -257,7 +256,7 @@ export class Driver {
 
 		const failed = pending().find((connection) => this.#isOutdated(connection));
 		if (failed !== undefined) {
-			this.#ignoredStructure = this.#disk.file.structure;
+			this.#state.ignored(this.#disk.file.structure);
 			throw new DiscoError(
 				"HAPROXY_NOT_LOADED",
 				`${this.#config.file}: HAProxy has not loaded the file, because no new process replies on ${failed.name} after the reload; see HAProxy's log, and check that the command reloads this HAProxy`,
@@ -265,7 +264,7 @@ export class Driver {
 		}
 
 		for (const connection of this.#connections) connection.awaitsProcess = false;
-		this.#lateLoad = "none";
+		this.#state.confirmed();
 	}
 
 	/** Records that the file on the disk needs no reload any more. */
@@ -277,8 +276,6 @@ export class Driver {
 		}
 
 		this.#state.applied(this.#disk.file.text);
-		this.#working = this.#disk.file;
-		this.#restorable = undefined;
 		this.#clearMark();
 	}
 
@@ -289,42 +286,14 @@ export class Driver {
 
 	/** Called before a rollback, which changes the file like a write. */
 	async beforeRollback(): Promise<void> {
+		this.#state.rollingBack(this.#disk.file.text);
 		await this.#expectProcess(this.#disk.file);
 	}
 
-	/** Undoes the changes of servers that a repair has loaded. */
-	async restoreServers(): Promise<void> {
-		const file = this.#restorable;
-		if (file === undefined) return;
-
-		this.#rejectedText = this.#disk.file.text;
-		await this.destination?.rewrite(file.text);
-		this.#deps.log.warn(`${this.#config.file}: restored the old servers`);
-	}
-
-	/**
-	 * Gives a restored file the current servers before HAProxy loads it, unless they may be the cause of the failure.
-	 * Returns true if only the servers were rolled back, so that they stay until `dropOldServers` or their next change.
-	 */
-	async afterRollback(): Promise<boolean> {
-		const rejected = this.#disk.file;
+	/** Gives a restored file the current servers before HAProxy loads it, unless they are what has failed. */
+	async refreshServers(): Promise<void> {
 		this.#setDisk(this.#readFile());
-
-		const { file } = this.#disk;
-		const isRepair = this.#restorable !== undefined && file.text !== rejected.text;
-		const hasWorked = this.#lacksRuntimeApi && this.#state.hasApplied(file.text);
-		if (isRepair || (hasWorked && this.#mayRestoreServers(file))) this.#expectReload(file.text);
-		else await this.#rewrite();
-		return isRepair;
-	}
-
-	/** Writes the current servers again, because the old ones have not helped. A repair without a rollback loads them. */
-	async dropOldServers(): Promise<void> {
-		this.#deps.log.warn(`${this.#config.file}: keeping the current servers, because the old ones do not work either`);
-		this.#rejectedText = undefined;
-		this.#hasRepaired = false;
-		await this.#rewrite();
-		this.#working = undefined;
+		await this.#rewrite(/* isStuck */ this.#state.phase !== "newServers");
 	}
 
 	/** Called after a reload that the balancer has observed. */
@@ -334,9 +303,9 @@ export class Driver {
 
 	/**
 	 * Updates the servers in a file that its template has not written, and reports whether HAProxy needs a repair. It
-	 * must not overlap with the template's own steps.
+	 * must not overlap with the template's own steps. `isStuck` is set if the template cannot write new servers.
 	 */
-	async maintain(commands: CommandProgress): Promise<readonly DriverFinding[]> {
+	async maintain(commands: CommandProgress, isStuck: boolean): Promise<readonly DriverFinding[]> {
 		this.#dropUnused();
 		this.#clearMark();
 
@@ -346,17 +315,9 @@ export class Driver {
 		const mayRepair = commands === "succeeded" || mayRepairEarly || (commands === "exhausted" && kind === "down");
 		if (mayRepair) this.#reportTrouble();
 
-		if (this.#isRewriteDue || (mayRepair && this.#needsRepair())) await this.#rewrite();
+		if (this.#isRewriteDue || (mayRepair && this.#needsRepair())) await this.#rewrite(isStuck);
 
-		const findings: DriverFinding[] = [];
-		if (this.#hasRecovered) findings.push("recovered");
-		this.#hasRecovered = false;
-
-		if (this.#lateLoad === "seen") {
-			findings.push("loaded");
-			this.#lateLoad = "none";
-		}
-
+		const findings: DriverFinding[] = [...this.#state.takeNews()];
 		if (mayRepair && this.#needsRepair()) findings.push(this.#beginRepair());
 		return findings;
 	}
@@ -370,32 +331,29 @@ export class Driver {
 
 	#needsRepair(): boolean {
 		if (this.destination?.canRepair !== true) return false;
-		if (!this.#deps.once) return this.#state.needsRepair(this.#disk.file.text);
+		const isDue = this.#deps.once ? this.#needsOnlyRepair() : this.#state.needsRepair(this.#disk.file.text);
+		// A reload cannot bring servers that the template has not written yet, or that were rolled back.
+		return isDue && (this.#hasOutdatedProcess || !this.#areServersText || !this.#hasOldServers);
+	}
 
-		const mayRepair = this.destination.reloadedBy === "command" && !this.#state.isDue && !this.#hasRepaired;
+	/** Decides about the one repair of `-once`. An HAProxy that has never replied may be dead, whatever the file says. */
+	#needsOnlyRepair(): boolean {
+		if (this.destination?.reloadedBy !== "command" || this.#state.isDue || this.#state.hasRepaired) return false;
+
 		const kind = this.#findTrouble()?.kind;
-		const hasNewServers = this.#working?.text !== this.#disk.file.text;
-		return mayRepair && (kind === "differs" || (kind === "unseen" && hasNewServers));
+		return kind === "differs" || (kind === "unseen" && !this.#state.hasEverApplied);
 	}
 
 	#beginRepair(): DriverFinding {
-		const { text, structure } = this.#disk.file;
-		const kind = this.#findTrouble()?.kind;
-		// After a reboot, the file exists but HAProxy does not run, so the first reload is probably its start.
-		const isStart = kind === "unseen" && !this.#state.hasEverApplied && !this.#deps.once;
+		const hasDied = this.#findTrouble()?.kind === "down";
+		for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
 
-		const old = this.#working;
-		const hasNewServers = old?.structure === structure && old.text !== text;
-		const canRollBack = hasNewServers && !isStart && this.#lacksRuntimeApi && this.#mayRestoreServers(old);
-		this.#restorable = canRollBack ? old : undefined;
-		this.#hasRepaired = true;
+		const isRepeat = this.#state.beginRepair(this.#disk.file.text) && !this.#deps.once;
+		return { isRepeat, isDown: hasDied || this.#isStart, hasDied };
+	}
 
-		return {
-			isRepeat: this.#expectReload(text) && !this.#deps.once,
-			isDown: kind === "down" || isStart,
-			hasDied: kind === "down",
-			canRollBack,
-		};
+	get #hasOldServers(): boolean {
+		return this.#disk.file.sections.some((section) => this.#currentLines(section) !== section.text);
 	}
 
 	#scheduleRewrite(): void {
@@ -404,7 +362,7 @@ export class Driver {
 
 		this.#rewriteTimer ??= this.#deps.clock.after(destination.waitMs + rewriteDelayMs, () => {
 			this.#rewriteTimer = undefined;
-			this.#isRewriteDue = this.#disk.file.sections.some((section) => this.#currentLines(section) !== section.text);
+			this.#isRewriteDue = this.#hasOldServers;
 			if (this.#isRewriteDue) this.#deps.onMaintenanceDue();
 		});
 	}
@@ -413,13 +371,18 @@ export class Driver {
 		return (service && this.#disk.backends.get(backend)?.section) || text;
 	}
 
-	/** Puts the current servers into the file on the disk, unless the user has edited it or they were rolled back. */
-	async #rewrite(): Promise<void> {
-		this.#isRewriteDue = false;
+	/** Puts the current servers into the file on the disk, unless the user has edited it or they are the template's. */
+	async #rewrite(isStuck: boolean): Promise<void> {
 		const { file } = this.#disk;
 		const text = joinFile(file, (section) => this.#currentLines(section));
+
+		// The rewrite stays due, because the socket may begin to work, or the template may get stuck.
+		const isPostponed = (!isStuck || this.#state.hasRejected(text)) && this.#areServersText;
+		this.#isRewriteDue = isPostponed && text !== file.text;
+		if (isPostponed) return;
+
 		const actual = this.#readFile().text;
-		if (actual === text || text === this.#rejectedText || (actual !== file.text && actual !== "")) return;
+		if (actual === text || (actual !== file.text && actual !== "")) return;
 
 		try {
 			await this.destination?.rewrite(text);
@@ -523,7 +486,6 @@ export class Driver {
 
 	#processFound(file: ConfigFile, servers: ServersByBackend): FileVersion {
 		this.#state.processReplaced();
-		if (this.#lateLoad === "possible") this.#lateLoad = "seen";
 		if (file.structure === this.#disk.file.structure && file.text !== "") return this.#disk;
 
 		// The user may have edited the file and reloaded HAProxy.
@@ -538,9 +500,12 @@ export class Driver {
 
 	/** Returns the trouble that a reload could end. One HAProxy that is down is no reason to reload the others. */
 	#findTrouble(): Trouble | undefined {
-		const isOutdated = this.#connections.some((connection) => connection.replies && this.#isOutdated(connection));
-		if (isOutdated) return { kind: "differs", text: "the running HAProxy has not loaded the file" };
+		if (this.#hasOutdatedProcess) return { kind: "differs", text: "the running HAProxy has not loaded the file" };
 		return this.#findSocketTrouble();
+	}
+
+	get #hasOutdatedProcess(): boolean {
+		return this.#connections.some((connection) => connection.replies && this.#isOutdated(connection));
 	}
 
 	#findSocketTrouble(): Trouble | undefined {
@@ -551,7 +516,7 @@ export class Driver {
 	#observe(): void {
 		this.#connect();
 		const trouble = this.#findTrouble();
-		if (this.#state.observe(trouble)) this.#hasRecovered = true;
+		this.#state.observe(trouble);
 		this.#waiters.wake();
 		if (this.destination === undefined) return;
 
@@ -559,16 +524,11 @@ export class Driver {
 			const recovery = `${this.#config.file}: changing servers through the Runtime API, without reloads`;
 			if (this.#hasReportedTrouble) this.#deps.log.info(recovery);
 			this.#hasReportedTrouble = false;
-			if (!this.#state.isDue) this.#working = this.#disk.file;
-		}
-		if (trouble === undefined && this.#rejectedText !== undefined && this.#restorable === undefined) {
-			this.#rejectedText = undefined;
-			this.#scheduleRewrite();
 		}
 
 		const isUnreported = this.#state.trouble !== undefined && !this.#hasReportedTrouble;
-		const hasFinding = this.#hasRecovered || this.#lateLoad === "seen" || this.#needsRepair();
-		if (isUnreported || hasFinding) this.#deps.onMaintenanceDue();
+		const mayRewrite = this.#isRewriteDue && trouble === undefined;
+		if (isUnreported || mayRewrite || this.#state.hasNews || this.#needsRepair()) this.#deps.onMaintenanceDue();
 	}
 
 	/** Resolves when every reachable HAProxy has the latest state, or when the catalog is unknown after `timeoutMs`. */

@@ -23,7 +23,7 @@ export type { AppliedChange } from "./published-backend.ts";
 export { extractStructure, sectionText, splitFile } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
-export type { Destination, PlannedReload } from "./settings.ts";
+export type { Destination, PlannedReload, PreparedWrite } from "./settings.ts";
 export { formatHaproxyStatus, type HaproxyStatus } from "./status.ts";
 export { createTarget, type Target, type TargetStatus } from "./target.ts";
 export type { BackendGoal } from "./target-backend.ts";

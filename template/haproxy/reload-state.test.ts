@@ -45,7 +45,7 @@ it("ignores single failures, and leaves a due reload to the template unless HAPr
 	expect(await suffer("down", 1)).toEqual([]);
 	state.observe(undefined);
 	expect(await suffer("down", 1)).toEqual([]);
-	state.isDue = true;
+	state.written("newStructure");
 	expect(await suffer("differs", 100)).toEqual([]);
 	expect(await suffer("down", 1)).toEqual([0]);
 });
@@ -66,6 +66,18 @@ it("reloads a serving HAProxy until it is replaced, but at most ten times for a 
 it("counts a repair as a repeat until HAProxy has been in sync, or the text changes", () => {
 	const { state } = start();
 	expect([state.beginRepair("one"), state.beginRepair("one"), state.beginRepair("two")]).toEqual([false, true, false]);
-	expect([state.observe(undefined), state.observe(undefined)]).toEqual([true, false]);
+	state.observe(undefined);
+	expect(state.takeNews()).toEqual(["recovered"]);
+	state.observe(undefined);
+	expect(state.takeNews()).toEqual([]);
 	expect(state.beginRepair("two")).toBe(false);
+});
+
+it("keeps a new structure due when its servers change", () => {
+	const { state } = start();
+	const phases = (["applied", "newServers", "applied", "newStructure", "newServers"] as const).map((phase) => {
+		state.written(phase);
+		return state.phase;
+	});
+	expect(phases).toEqual(["applied", "newServers", "newServers", "newStructure", "newStructure"]);
 });

@@ -20,18 +20,31 @@ export interface Trouble {
 }
 
 /**
- * Decides when HAProxy is reloaded. It is in one of three states:
+ * Describes the file on the disk:
  *
- * - In sync: servers change through the Runtime API.
- * - Due: the file has a new structure. The template's command loads it, with the usual retries and rollbacks.
- * - In trouble: a repair asks the runner for the command, although the template has not changed.
+ * - `applied`: it needs no reload. Servers change through the Runtime API. After trouble with that, a repair asks the
+ *   runner for the command, although the template has not changed.
+ * - `newServers`: it has servers that the Runtime API could not apply, and that `verify` has to judge.
+ * - `newStructure`: it has a change that only a reload can apply.
+ *
+ * In the last two phases, the template's command loads the file, with the runner's retries and its rollback.
  */
+export type Phase = "applied" | "newServers" | "newStructure";
+
+/** Decides when HAProxy is reloaded. */
 export class ReloadState {
-	isDue = false;
+	#phase: Phase = "applied";
+	/** Whether a new process would show that a failed command has loaded the file after all. */
+	#mayLoadLate = false;
+	/** The last structure that HAProxy has not loaded although the reload seemed to succeed. */
+	#ignoredStructure: string | undefined;
+	/** The last text whose servers were rolled back, until the template writes again. */
+	#rejectedText: string | undefined;
+	/** The findings that the runner has not received yet. */
+	readonly #news = new Set<"recovered" | "loaded">();
 	readonly #clock: Clock;
 	#trouble: (Trouble & { readonly sinceMs: number }) | undefined;
-	/** The text with which the command has last succeeded. */
-	#appliedText: string | undefined;
+	#hasEverApplied = false;
 	/** The text for which the command was last due. */
 	#commandText: string | undefined;
 	#repair: { readonly text: string; readonly count: number; atMs: number; isLoaded: boolean } | undefined;
@@ -42,46 +55,98 @@ export class ReloadState {
 		this.#clock = clock;
 	}
 
+	get phase(): Phase {
+		return this.#phase;
+	}
+
+	/** Whether the template's command has to load the file. */
+	get isDue(): boolean {
+		return this.#phase !== "applied";
+	}
+
+	/** Records that a file was written. A new structure stays due when its servers change. */
+	written(phase: Phase): void {
+		if (this.#phase !== "newStructure" && phase !== "applied") this.#phase = phase;
+		this.#mayLoadLate ||= this.isDue;
+		this.#rejectedText = undefined;
+	}
+
+	/** Records that the runner is about to roll this text back. */
+	rollingBack(text: string): void {
+		if (this.#phase === "newServers") this.#rejectedText = text;
+	}
+
+	hasRejected(text: string): boolean {
+		return text === this.#rejectedText;
+	}
+
+	/** Records that a new process has replied after the command. */
+	confirmed(): void {
+		this.#mayLoadLate = false;
+		this.#news.delete("loaded");
+	}
+
+	/** Records that the command has succeeded, but no new process has replied. */
+	ignored(structure: string): void {
+		this.#ignoredStructure = structure;
+	}
+
+	hasIgnored(structure: string): boolean {
+		return structure === this.#ignoredStructure;
+	}
+
+	get hasNews(): boolean {
+		return this.#news.size > 0;
+	}
+
+	/** Returns each finding once. */
+	takeNews(): readonly ("recovered" | "loaded")[] {
+		const news = (["recovered", "loaded"] as const).filter((each) => this.#news.has(each));
+		this.#news.clear();
+		return news;
+	}
+
 	/** The trouble that has outlasted the grace period. While a reload is due, only a dead HAProxy counts. */
 	get trouble(): Trouble | undefined {
 		const lasts = this.#clock.monotonicMs() - (this.#trouble?.sinceMs ?? 0) >= graceMs;
 		return lasts && (!this.isDue || this.#trouble?.kind === "down") ? this.#trouble : undefined;
 	}
 
-	/** Records the result of an attempt to update HAProxy. Returns true if it ends the trouble of a repair. */
-	observe(trouble: Trouble | undefined): boolean {
+	/** Records the result of an attempt to update HAProxy. */
+	observe(trouble: Trouble | undefined): void {
 		const nowMs = this.#clock.monotonicMs();
 		this.#trouble = trouble && { ...trouble, sinceMs: this.#trouble?.sinceMs ?? nowMs };
-		if (trouble !== undefined || this.#repair === undefined) return false;
+		if (trouble !== undefined || this.#repair === undefined) return;
 
 		this.#repair.isLoaded = false;
 		if (nowMs - this.#repair.atMs > 2 * repairPause.maxMs) this.#repair = undefined;
 
-		const wasRepairing = this.#isRepairing;
+		if (this.#isRepairing) this.#news.add("recovered");
 		this.#isRepairing = false;
-		return wasRepairing;
 	}
 
 	/** Records that a new process replies. If the trouble remains, another reload of the same text cannot help. */
 	processReplaced(): void {
 		if (this.#repair !== undefined) this.#repair.isLoaded = true;
+		if (this.#mayLoadLate) this.#news.add("loaded");
+		this.#mayLoadLate = false;
 	}
 
 	/** Records that the template's command has loaded this text. */
 	applied(text: string): void {
-		this.isDue = false;
+		this.#phase = "applied";
 		this.#trouble = undefined;
-		this.#appliedText = text;
+		this.#hasEverApplied = true;
 		this.#commandText = text;
 		if (this.#repair?.text === text) this.#repair.atMs = this.#clock.monotonicMs();
 	}
 
 	get hasEverApplied(): boolean {
-		return this.#appliedText !== undefined;
+		return this.#hasEverApplied;
 	}
 
-	hasApplied(text: string): boolean {
-		return text === this.#appliedText;
+	get hasRepaired(): boolean {
+		return this.#repair !== undefined;
 	}
 
 	/** Returns whether HAProxy must be reloaded now. `text` is that of the file on the disk. */

@@ -32,8 +32,19 @@ export interface Destination {
 	readonly waitMs: number;
 	/** Whether the driver may ask the runner for a reload of the file as it is. */
 	readonly canRepair: boolean;
+	/** Whether the template has a `verify` command whose failure rolls the file back. */
+	readonly verifies: boolean;
 	/** Replaces the file, with the template's checks but without its command. */
 	readonly rewrite: (text: string) => Promise<void>;
+}
+
+/** What a new text means for HAProxy, and the steps around its write. */
+export interface PreparedWrite {
+	readonly needsReload: boolean;
+	/** Whether that reload is needed only for servers. */
+	readonly hasOnlyServers?: boolean;
+	before?(): Promise<void>;
+	after(): void;
 }
 
 export interface PlannedReload {

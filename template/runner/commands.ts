@@ -11,6 +11,21 @@ import type { TemplateState } from "./template-state.ts";
  */
 const foregroundMsMax = 2_000;
 
+/** What has become of a new file. If it is `undecided`, it is on the disk, but a retry may still roll it back. */
+type Fate = "kept" | "rolledBack" | "undecided";
+
+/** A rollback whose consequences are not decided yet. */
+interface Rollback {
+	readonly state: TemplateState;
+	/** The failure with the new file. */
+	readonly error: DiscoError;
+	readonly cause: "command" | "unknown" | "verify";
+	/** The failure of the rollback, or of the command with the old file. */
+	readonly rollbackError: DiscoError | undefined;
+	/** The pause before the next attempt, if one is allowed. */
+	readonly pauseMs: number | undefined;
+}
+
 interface CommandOptions {
 	readonly clock: Clock;
 	/** Whether the program runs with `-once`, in which case nothing is retried. */
@@ -23,8 +38,8 @@ interface CommandOptions {
 	readonly onError: (error: DiscoError, states: readonly TemplateState[]) => void;
 	/** Called with errors that only need to be reported, such as running out of retries. */
 	readonly onNotice: (error: DiscoError) => void;
-	/** Called when a template's command and `verify` have finished. `isKept` is false if the new file was rolled back. */
-	readonly onDone: (state: TemplateState, isKept: boolean) => void;
+	/** Called when a template's command and `verify` have finished. */
+	readonly onDone: (state: TemplateState, fate: Fate) => void;
 	/** Called when a command that continued in the background has finished. */
 	readonly onBackgroundDone: () => void;
 }
@@ -127,7 +142,7 @@ export class TemplateCommands {
 		if (this.#options.once) this.#options.onError(error, [state]);
 		else this.#options.onNotice(error);
 
-		const isRolledBack = rollBack !== undefined && state.canRollBack && !state.commandRetry.isRepair;
+		const isRolledBack = rollBack !== undefined && state.canRollBack && !state.hasOnlyServers;
 		if (isRolledBack) {
 			await this.#runAndReportError(() => rollBack({ runsCommand: false }), [state]);
 			state.rolledBack(error);
@@ -135,7 +150,7 @@ export class TemplateCommands {
 		}
 
 		state.commandRetry.failed(error, undefined);
-		this.#options.onDone(state, !isRolledBack);
+		this.#options.onDone(state, isRolledBack ? "rolledBack" : "kept");
 	}
 
 	async #runCommand(batch: Batch): Promise<DiscoError | undefined> {
@@ -153,6 +168,8 @@ export class TemplateCommands {
 
 	/** Verifies the files after their command has run, and then keeps them or rolls them back. */
 	async #verifyOrRollBack(batch: Batch, commandError: DiscoError | undefined): Promise<void> {
+		const rollbacks: Rollback[] = [];
+
 		for (const state of batch) {
 			const { rollBack } = state.spec;
 			const error = commandError ?? (await this.#verify(state));
@@ -161,34 +178,44 @@ export class TemplateCommands {
 			// restarting its service. The new file is then not to blame, so it is kept.
 			const isInterrupted = this.#options.isStopping() && classifyCommandError(error) === "unknown";
 			const hasCommandFailed = commandError !== undefined;
-			// The command of a repair is retried instead, because it has accepted the same file with other servers before.
-			// So is a command that has not started, because it has not seen the file.
-			const isRetried = state.commandRetry.isRepair || classifyCommandError(commandError) === "unstarted";
+			// A command that has accepted the same file with other servers before is retried instead. So is a command that
+			// has not started, because it has not seen the file.
+			const isRetried = state.hasOnlyServers || classifyCommandError(commandError) === "unstarted";
 			const isFileBlameless = isInterrupted || (hasCommandFailed && isRetried);
 			const mayRollBack = rollBack !== undefined && state.canRollBack && !isFileBlameless;
 
-			let isRolledBack = false;
-			if (error === undefined) await this.#handleSuccess(state);
-			else if (mayRollBack) isRolledBack = await this.#rollBack(state, rollBack, error, hasCommandFailed);
-			else await this.#keepDespiteFailure(state, error, hasCommandFailed);
+			if (error !== undefined && mayRollBack) {
+				rollbacks.push(await this.#rollBack(state, rollBack, error, hasCommandFailed));
+				continue;
+			}
 
-			this.#options.onDone(state, !isRolledBack);
+			if (error === undefined) await this.#handleSuccess(state);
+			else await this.#keepDespiteFailure(state, error, hasCommandFailed);
+			this.#options.onDone(state, "kept");
+		}
+
+		// Only the last rollback has run the command with all of the old files.
+		const oldFilesError = rollbacks.at(-1)?.rollbackError;
+		for (const rollback of rollbacks) {
+			const isPutBack = (await this.#failsWithOldFile(rollback, oldFilesError)) && (await this.#putBack(rollback));
+			if (!isPutBack) this.#keepOldFile(rollback);
+			this.#options.onDone(rollback.state, isPutBack ? "undecided" : "rolledBack");
 		}
 	}
 
 	/**
-	 * Runs `verify`, and returns its error. A repair with nothing to roll back only logs a new error, because no change
-	 * is to blame, and no later run would take it out of the status.
+	 * Runs `verify`, and returns its error. A repair only logs a new error, because no change is to blame, and no later
+	 * run would take it out of the status.
 	 */
 	async #verify(state: TemplateState): Promise<DiscoError | undefined> {
-		const { spec, commandRetry, canRollBack } = state;
+		const { spec, commandRetry } = state;
 		if (spec.verify === undefined) return undefined;
 
-		const onlyLogs = commandRetry.isRepair && !canRollBack && !commandRetry.hasChangeFailed && !this.#options.once;
+		const onlyLogs = commandRetry.isRepair && !commandRetry.hasChangeFailed && !this.#options.once;
 		const { verify } = spec;
 		if (!onlyLogs) return this.#runAndReportError(() => this.#runOnceStarted(verify), [state]);
 
-		await spec.verify().catch((thrown: unknown) => this.#options.onNotice(asDiscoError(thrown)));
+		await this.#runAndNotify(verify);
 		return undefined;
 	}
 
@@ -226,16 +253,13 @@ export class TemplateCommands {
 		if (mayRetry && pauseMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
 	}
 
-	/**
-	 * Restores the previous file, runs the command with it, and decides whether to try the new file again later. Returns
-	 * false if the rollback was undone.
-	 */
+	/** Restores the previous file, and runs the command with it. */
 	async #rollBack(
 		state: TemplateState,
 		rollBack: NonNullable<TemplateState["spec"]["rollBack"]>,
 		error: DiscoError,
 		hasCommandFailed: boolean,
-	): Promise<boolean> {
+	): Promise<Rollback> {
 		const { attempts } = state;
 		const isUnknown = hasCommandFailed && (classifyCommandError(error) === "unknown" || this.#options.isStopping());
 		const pauseMs = await attempts.end(isUnknown ? "unknown" : "failed");
@@ -243,33 +267,72 @@ export class TemplateCommands {
 		// After an unknown outcome, only one more attempt is allowed. Running the command with the old file uses up that
 		// attempt.
 		if (isUnknown) await attempts.begin();
-		const { isRepair } = state.commandRetry;
-		let isUndone = false;
-		const onUndone = () => {
-			isUndone = true;
-		};
-		const restore = () => rollBack({ runsCommand: true, isRepair, onUndone });
-		const rollbackError = await this.#runAndReportError(restore, [state]);
+		const rollbackError = await this.#runAndReportError(() => rollBack({ runsCommand: true }), [state]);
 		state.commandRetry.reset();
 
-		if (isUndone) {
-			state.commandFailed();
-			return false;
+		const knownCause = hasCommandFailed ? "command" : "verify";
+		return { state, error, cause: isUnknown ? "unknown" : knownCause, rollbackError, pauseMs };
+	}
+
+	/**
+	 * Returns whether the failure has certainly outlasted the rollback, so that the new file was not its cause. `verify`
+	 * can tell that only of servers, because a program may need time to recover from any other bad file.
+	 */
+	async #failsWithOldFile({ state, cause }: Rollback, oldFilesError: DiscoError | undefined): Promise<boolean> {
+		const { verify } = state.spec;
+		if (this.#options.isStopping() || oldFilesError?.code === "DESTINATION_UNWRITABLE") return false;
+		if (cause === "command") return oldFilesError !== undefined && classifyCommandError(oldFilesError) === "failed";
+		if (!state.hasOnlyServers || verify === undefined) return false;
+
+		return (oldFilesError ?? (await this.#runAndNotify(() => this.#runOnceStarted(verify)))) !== undefined;
+	}
+
+	/** Writes the new file again, and makes its command due. Returns false if the write fails. */
+	async #putBack({ state, error, cause, pauseMs }: Rollback): Promise<boolean> {
+		const { once, onNotice } = this.#options;
+		const { template, write } = state.spec;
+		if ((await this.#runAndNotify(() => write(state.text ?? ""))) !== undefined) return false;
+
+		await state.spec.onPutBack?.();
+		state.putBack();
+		onNotice(
+			new DiscoError(error.code, `${template.name}: keeping the new file, because the old one does not work either`),
+		);
+
+		// After a failure of `verify`, the program has the old file.
+		if (cause === "verify") {
+			state.beginRepair({ runsCommand: true, runsExec: false, isRepeat: false, isDown: false });
+			return true;
 		}
+
+		state.commandRetry.failed(error, once ? undefined : pauseMs);
+		if (once) state.giveUp(error);
+		else if (pauseMs === undefined) onNotice(lastAttemptError(template.name));
+		return true;
+	}
+
+	/** Completes a rollback, and decides whether to try the new file again later. */
+	#keepOldFile({ state, error, cause, rollbackError, pauseMs }: Rollback): void {
 		state.rolledBack(error);
-
 		if (this.#options.once) state.giveUp(error);
-		if (this.#options.once || !hasCommandFailed) return true;
 
-		// If the command succeeds with the old file, the new file is probably to blame, so it gets only a few attempts. If
-		// the command fails with both files, the cause is elsewhere, so the new file is retried as usual.
+		// `verify` may have met an instance that was still starting, so servers get further attempts.
+		if (this.#options.once || (cause === "verify" && !state.hasOnlyServers)) return;
+
+		// If the command succeeds with the old file, the new file is probably to blame, so it gets only a few attempts.
 		const isWorthRetrying =
 			rollbackError === undefined ? state.rollbacks < rollbacksMax : classifyCommandError(rollbackError) !== "unknown";
-		const retryInMs = isWorthRetrying && !isUnknown ? pauseMs : undefined;
+		const retryInMs = isWorthRetrying && cause !== "unknown" ? pauseMs : undefined;
 
 		state.retryText(error, retryInMs);
 		if (retryInMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
-		return true;
+	}
+
+	/** Runs an action whose failure is neither fatal nor part of the status. Returns its error. */
+	async #runAndNotify(action: () => Promise<unknown>): Promise<DiscoError | undefined> {
+		const error = await action().then(() => undefined, asDiscoError);
+		if (error !== undefined) this.#options.onNotice(error);
+		return error;
 	}
 
 	/** Runs an action. If it fails, reports the error for these templates and returns it. */

@@ -10,11 +10,13 @@ export type {
 	CommandProgress,
 	ExecMark,
 	Finding,
+	Progress,
 	Repair,
 	Runner,
 	RunnerEnd,
 	RunnerTemplate,
 	TemplateReport,
 	Waiting,
+	Written,
 } from "./types.ts";
 export { createWatches, type Watches } from "./watches.ts";

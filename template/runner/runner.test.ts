@@ -689,8 +689,120 @@ describe("retries of commands", () => {
 	});
 });
 
+describe("rollbacks", () => {
+	type Step = "command" | "verify";
+
+	/** Starts templates with one command, whose files contain the key `a`. `fails` decides about each step. */
+	async function prepare(
+		fails: (step: Step, texts: string) => boolean,
+		{ hasOnlyServers = false, names = ["t"] } = {},
+	) {
+		const { template, start, clock, files, log } = world();
+		const texts = () => [...files.values()].join();
+		const loaded: string[] = [];
+		const step = (name: Step) => async () => {
+			if (name === "command") loaded.push(texts());
+			if (texts().includes("new") || loaded.length > 1) {
+				if (fails(name, texts())) throw new DiscoError("COMMAND_FAILED", name);
+			}
+		};
+
+		const templates = names.map((name) => {
+			let previous = "";
+			return template(name, (key) => key("a").trim(), {
+				commandKey: "reload",
+				runCommand: step("command"),
+				verify: step("verify"),
+				async write(text) {
+					previous = files.get(name) ?? "";
+					files.set(name, text);
+					return { changed: text !== previous, hasOnlyServers };
+				},
+				async rollBack() {
+					files.set(name, previous);
+					await step("command")();
+				},
+			});
+		});
+		const { runner, give } = start(templates);
+		await settle();
+		await give(["a", "old"]);
+		log.length = 0;
+		await give(["a", "new"]);
+
+		return {
+			give,
+			loads: () => loaded.slice(1),
+			/** Lets the time pass, and returns the files, the state, and how often `-exec` was notified. */
+			async elapse(seconds: number) {
+				await clock.advanceAsync(seconds * 1_000);
+				return [texts(), runner.report()[0]?.state, log.filter((line) => line === "rendered").length];
+			},
+		};
+	}
+
+	it("put the new file back if the command fails with the old one too, until the command works", async () => {
+		let isBroken = true;
+		const { elapse } = await prepare((step) => step === "command" && isBroken);
+		expect(await elapse(100)).toEqual(["new", "failed", 0]);
+
+		isBroken = false;
+		expect(await elapse(100)).toEqual(["new", "rendered", 1]);
+	});
+
+	it("leave the new file when the attempts end", async () => {
+		const { elapse, loads } = await prepare((step) => step === "command");
+		expect(await elapse(3_600)).toEqual(["new", "failed", 0]);
+		expect(loads()).toHaveLength(2 * 16);
+	});
+
+	it("still undo a bad file that came while the command was broken, also after unrelated data", async () => {
+		let isBroken = true;
+		const { elapse, give } = await prepare((step, texts) => step === "command" && (isBroken || texts === "new"));
+		await give(["a", "new "]);
+
+		isBroken = false;
+		expect(await elapse(3_600)).toEqual(["old", "failed", 0]);
+	});
+
+	it("undo two bad files with one command, although it fails while only one is restored", async () => {
+		const { elapse } = await prepare((_, texts) => texts.includes("new"), { names: ["s", "t"] });
+		expect(await elapse(3_600)).toEqual(["old,old", "failed", 0]);
+	});
+
+	it("are final if verify rejects more than servers, even if the program has not recovered yet", async () => {
+		const { elapse, loads } = await prepare((step) => step === "verify");
+		expect([await elapse(3_600), loads()]).toEqual([
+			["old", "failed", 0],
+			["new", "old"],
+		]);
+	});
+
+	it.each([
+		["once", (count: number) => count === 1, ["new", "old", "new"], "rendered"],
+		["with the old ones too", () => true, ["new", "old", "new"], "rendered"],
+		[
+			"only with them",
+			(_: number, texts: string) => texts === "new",
+			["new", "old", "new", "old", "new", "old"],
+			"failed",
+		],
+	])("of servers, if verify fails %s", async (_, fails, expected, state) => {
+		let count = 0;
+		const options = { hasOnlyServers: true };
+		const { elapse, loads } = await prepare((step, texts) => step === "verify" && fails(++count, texts), options);
+		expect([await elapse(3_600), loads()]).toEqual([[expected.at(-1), state, 0], expected]);
+	});
+
+	it("do not undo servers because of the command", async () => {
+		const { elapse, loads } = await prepare((step) => step === "command", { hasOnlyServers: true });
+		expect(await elapse(3_600)).toEqual(["new", "failed", 0]);
+		expect(loads()).not.toContain("old");
+	});
+});
+
 describe("repairs", () => {
-	const down = { runsCommand: true, runsExec: false, isRepeat: false, isDown: true, canRollBack: false };
+	const down = { runsCommand: true, runsExec: false, isRepeat: false, isDown: true };
 
 	/** Starts a template whose first change has succeeded. After that, the steps in `failures` fail. */
 	async function prepare(options: Partial<RunnerSettings> = {}, more: Partial<RunnerTemplate> = {}) {
@@ -736,7 +848,7 @@ describe("repairs", () => {
 		return { ...started, failures, find, state: () => started.runner.report()[0]?.state };
 	}
 
-	it("are verified, and roll back only what they have loaded", async () => {
+	it("are verified, and roll nothing back", async () => {
 		const { find, failures, state } = await prepare();
 		expect(await find(down)).toEqual(["command", "verify"]);
 
@@ -744,8 +856,7 @@ describe("repairs", () => {
 		expect(await find(down)).toEqual(["command", "verify"]);
 		expect(state()).toBe("rendered");
 		expect(await find({ ...down, isRepeat: true })).toEqual(["command", "verify"]);
-		expect(await find({ ...down, isDown: false, canRollBack: true })).toEqual(["command", "verify", "rollback"]);
-		expect(state()).toBe("failed");
+		expect(await find({ ...down, isDown: false })).toEqual(["command", "verify"]);
 	});
 
 	it("only log a failure of verify if there is nothing to roll back, also with errorFatal", async () => {

@@ -55,6 +55,8 @@ class PassRunner implements Runner {
 	readonly #changedForExec = new Set<TemplateState>();
 	/** The templates whose file has changed and whose command has not finished yet. */
 	readonly #changed = new Set<TemplateState>();
+	/** The templates of whose change `-exec` learns when it is certain that the file stays. */
+	readonly #undecided = new Set<TemplateState>();
 	/** The subset of `#changed` that was written for the first time. */
 	readonly #starting = new Set<TemplateState>();
 
@@ -90,9 +92,10 @@ class PassRunner implements Runner {
 				this.#commandFailed(error, states, isRestart);
 			},
 			onNotice: settings.onError,
-			onDone: (state, isKept) => {
+			onDone: (state, fate) => {
 				this.#starting.delete(state);
-				if (this.#changed.delete(state) && isKept) this.#changedForExec.add(state);
+				if (this.#changed.delete(state) && !state.hasOnlyServers) this.#undecided.add(state);
+				if (fate !== "undecided" && this.#undecided.delete(state) && fate === "kept") this.#changedForExec.add(state);
 			},
 			onBackgroundDone: stateOptions.onDue,
 		});
@@ -173,7 +176,8 @@ class PassRunner implements Runner {
 
 			const command = state.commandRetry.progress(state.text !== undefined);
 			const exec = this.#exec.retry.progress(this.#exec.hasStarted);
-			for (const finding of (await state.spec.maintain?.({ command, exec })) ?? []) this.#handleFinding(state, finding);
+			const findings = await state.spec.maintain?.({ command, exec, isStuck: state.isStuck });
+			for (const finding of findings ?? []) this.#handleFinding(state, finding);
 		}
 	}
 
@@ -249,7 +253,7 @@ class PassRunner implements Runner {
 		const text = state.stale && aging?.onStale === "empty" ? "" : rendering.result.text;
 		if (sharing?.isLeader(state.position) === true) sharing.publish(state.position, this.#shareableData(state));
 
-		if (state.isBlockedAfterRollback(text) || state.waitsForQuiescence(text)) return false;
+		if (state.isBlockedAfterRollback(text) || state.waitsForQuiescence(text) || state.awaitsRetry(text)) return false;
 		if (text !== state.text && !(await this.#usedConsistentData(state))) return false;
 		return this.#write(state, text);
 	}
@@ -258,9 +262,10 @@ class PassRunner implements Runner {
 		const { template, write } = state.spec;
 
 		try {
-			const { changed, silent = false, isPending = false, change } = await write(text);
+			const written = await write(text);
+			const { changed, silent = false, isPending = false } = written;
 			const isFirstWrite = state.text === undefined;
-			state.recordWrite(text, changed, change);
+			state.recordWrite(text, written);
 
 			if (isFirstWrite && isPending) {
 				state.commandRetry.retryNow(

@@ -2,10 +2,17 @@ import { hash } from "node:crypto";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ExecConfig, TemplateConfig } from "../config/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
-import { type Destination, extractStructure, type Haproxy, readRegularFile, splitFile } from "../haproxy/index.ts";
+import {
+	type Destination,
+	extractStructure,
+	type Haproxy,
+	type PreparedWrite,
+	readRegularFile,
+	splitFile,
+} from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { BundledFile } from "../render/bundle.ts";
-import type { CommandProgress, Finding } from "../runner/index.ts";
+import type { Finding, Progress } from "../runner/index.ts";
 
 /** A new HAProxy has a third of the command's timeout to reply, but at least this long. */
 const loadTimeoutMsMin = 10_000;
@@ -23,16 +30,14 @@ interface UnitSteps {
 	readonly waitMs: number;
 	readonly commandTimeoutMs: number;
 	readonly hasCommand: boolean;
+	/** Whether a file that fails `verify` is rolled back. */
+	readonly verifies: boolean;
 	readonly rewrite: (file: BundledFile) => Promise<void>;
 }
 
 interface RollbackSteps {
 	readonly restore: () => Promise<void>;
 	readonly reload: () => Promise<void>;
-	/** Returns whether the old servers of a repair are known to work. */
-	readonly verify?: () => Promise<boolean>;
-	/** Called if the current servers are back, because the old ones have not helped. */
-	readonly onServersDropped?: (() => void) | undefined;
 }
 
 /** Connects the steps of a unit to the drivers of its files with `haproxyServers`. It ignores all other files. */
@@ -56,6 +61,7 @@ export class HaproxyFiles {
 			settings.haproxy.attach(destination, {
 				...findReload(destination, settings, steps),
 				waitMs: steps.waitMs,
+				verifies: steps.verifies,
 				rewrite,
 			});
 		}
@@ -71,7 +77,7 @@ export class HaproxyFiles {
 
 	/** Returns whether each of HAProxy's files needs a reload, and the steps before and after they are replaced. */
 	async prepareWrite(files: readonly BundledFile[]) {
-		const writes = new Map<string, { needsReload: boolean; before?(): Promise<void>; after(): void }>();
+		const writes = new Map<string, PreparedWrite>();
 		for (const { destination, text } of files) {
 			const driver = this.#settings.haproxy.driverFor(destination);
 			const write = driver?.isActive ? await driver.prepareWrite(text) : this.#prepareRoutes(destination, text);
@@ -108,44 +114,32 @@ export class HaproxyFiles {
 		for (const driver of this.#active) if (!driver.isReloadedByExec) driver.applied();
 	}
 
-	/** Runs the steps of a rollback. Old servers stay only if the command and `verify` succeed with them. */
-	async rollBack({ restore, reload, verify, onServersDropped }: RollbackSteps): Promise<void> {
+	/** Runs the steps of a rollback. */
+	async rollBack({ restore, reload }: RollbackSteps): Promise<void> {
 		for (const driver of this.#active) await driver.beforeRollback();
 		await restore();
 		this.#routeStructures.clear();
 
-		const withOldServers: string[] = [];
-		let keepsOldServers = false;
 		try {
-			for (const path of this.#paths) {
-				const driver = this.#settings.haproxy.driverFor(path);
-				if (driver?.isActive && (await driver.afterRollback())) withOldServers.push(path);
-			}
-
+			await this.refreshServers();
 			await reload();
-			keepsOldServers = withOldServers.length === 0 || (await verify?.()) === true;
 		} finally {
 			// If this reload fails too, the driver notices the difference and repairs it.
 			for (const driver of this.#active) driver.applied();
-
-			if (!keepsOldServers && withOldServers.length > 0) {
-				for (const path of withOldServers) await this.#settings.haproxy.driverFor(path)?.dropOldServers();
-				onServersDropped?.();
-			}
 		}
 	}
 
-	/** The first step of the rollback of a repair. */
-	async restoreServers(): Promise<void> {
-		for (const driver of this.#active) await driver.restoreServers();
+	/** Called when the files have an earlier text again, whose instances may have left since. */
+	async refreshServers(): Promise<void> {
+		for (const driver of this.#active) await driver.refreshServers();
 	}
 
 	/** Implements `RunnerTemplate.maintain`. */
-	async maintain(progress: { readonly command: CommandProgress; readonly exec: CommandProgress }): Promise<Finding[]> {
+	async maintain(progress: Progress): Promise<Finding[]> {
 		const findings: Finding[] = [];
 		for (const driver of this.#drivers) {
 			const awaitsExec = driver.isReloadedByExec && progress.command === "succeeded";
-			for (const found of await driver.maintain(awaitsExec ? progress.exec : progress.command)) {
+			for (const found of await driver.maintain(awaitsExec ? progress.exec : progress.command, progress.isStuck)) {
 				if (typeof found === "string") findings.push(found);
 				else findings.push({ ...found, ...this.#chooseSteps(driver.isReloadedByExec, found.hasDied) });
 			}

@@ -1,7 +1,7 @@
 import { once } from "node:events";
-import { rmSync } from "node:fs";
+import { rmSync, symlinkSync } from "node:fs";
 import { createServer } from "node:net";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually, succeed, whileRunning } from "../support/programs.ts";
@@ -284,27 +284,163 @@ test("after a reboot, the start of HAProxy is retried, and is neither fatal nor 
 	expect(site.output()).not.toContain("restored the old");
 });
 
-test("without a socket, servers that fail verify are rolled back, also while the template fails", async () => {
+test("without a socket, servers that fail verify stay out, also while the template fails", async () => {
 	const site = await prepareWithoutSocket(`command = "reload" verify = "! grep -q 'server bad' loaded.cfg"`);
-	site.start(["-config", "tool.hcl", "-watch-templates"]);
+	const leaving = await site.addInstance("b");
+	site.start(["-config", "tool.hcl", "-watch-templates", "-command-retry=false"]);
 	await site.isReady(true);
 
 	const bad = await site.addInstance("bad");
-	await site.logs("restored the old servers");
+	await site.logs("will not run again");
 	await site.logs("Runtime API");
-	await site.fileLists(["a"]);
-	await site.serves(["a"]);
-	await eventually("the reload of the old servers", () => site.reloads() === 3);
+	await site.fileLists(["a", "b"]);
+	await site.serves(["a", "b"]);
+	await site.isReady(false);
 
 	site.save("{{ env }}");
 	await site.logs("wrong number of args");
-	await site.addInstance("b");
-	await eventually("the second rollback", () => site.reloads() === 5);
-	await site.fileLists(["a"]);
+	await site.fileLists(["a", "b"]);
+	expect(site.reloads()).toBe(3);
 
 	await bad.deregister();
+	await leaving.deregister();
+	await site.serves(["a"]);
+});
+
+test.each([
+	["fails", "{{ env }}", "wrong number of args"],
+	["waits for a key", `${call("api")}\n# {{ if gt (len (service "api")) 1 }}{{ key "k" }}{{ end }}`, "ran command"],
+	["is rolled back", `${call("web")}\n# bad`, "restored the old"],
+])("without a socket, a new instance is loaded while the template %s", async (_, lines, message) => {
+	const site = await prepareWithoutSocket(`command = "reload" verify = "! grep -q '# bad' loaded.cfg"`);
+	site.start(["-config", "tool.hcl", "-watch-templates"]);
+	await site.isReady(true);
+
+	const logLength = site.output().length;
+	site.save(lines);
+	await eventually(message, () => site.output().includes(message, logLength));
+	await site.addInstance("b");
 	await site.serves(["a", "b"]);
-	await eventually("the last reload", () => site.reloads() === 6);
+});
+
+test("without a socket, a new instance is loaded although verify has failed once", async () => {
+	const site = await prepareWithoutSocket(`command = "reload" verify = "! rm hiccup"`);
+	site.start(["-config", "tool.hcl"]);
+	await site.isReady(true);
+
+	site.edit("hiccup", () => "yes");
+	await site.addInstance("b");
+	await eventually("the second attempt", () => site.reloads() === 4);
+	await site.isReady(true);
+	await site.serves(["a", "b"]);
+});
+
+test("without a socket, a wrong port is rolled back in a slot that is not named after its instance", async () => {
+	const site = await prepareWithoutSocket(`command = "reload" verify = "! grep -q ':9 ' loaded.cfg"`);
+	site.save(`default-server inter 9s check\n${call("api")}`);
+	site.start(["-config", "tool.hcl", "-command-retry=false"]);
+	await site.isReady(true);
+	const b = await site.addInstance("b");
+	await site.serves(["a", "b"]);
+	await site.isReady(true);
+	expect(site.read("haproxy.cfg")).not.toContain("server b ");
+
+	await b.register({ Port: 9 });
+	await site.logs("will not run again");
+	expect(site.read("loaded.cfg")).toContain(`:${b.port} `);
+	await site.serves(["a", "b"]);
+	await site.isReady(false);
+});
+
+test("without a socket, a rollback does not bring back an instance whose ID has passed to another machine", async () => {
+	const site = await prepareWithoutSocket(`verify = "! grep -q ':9 ' loaded.cfg"`);
+	const leaving = await site.addInstance("b");
+	// Without a free slot, the new instance gets the server that is named after the old one.
+	site.save(`default-server inter 9s check\n${call("site=api")}`);
+	const backend = `backend "site" { service = "api" slots = 2 }`;
+	const block = `socket = "${site.host}:9999" config = "haproxy.cfg" reload = "reload" ${backend}`;
+	site.edit("tool.hcl", (text) => `${text} haproxy { ${block} }`);
+	site.edit("bin/reload", (text) => text.replace("sed ", "cat haproxy.cfg >>history; sed "));
+	site.start(["-config", "tool.hcl"]);
+	await site.serves(["a", "b"]);
+	await site.logs("Runtime API");
+
+	site.edit("history", () => "");
+	const [Node, Address] = [`${site.host}-other`, site.host];
+	await agent.client.catalog.register({ Node, Address });
+	const service = { ID: "b", Service: "api", Port: 9 };
+	const result = await agent.client.txn.apply([
+		{ service: { verb: "delete", node: site.host, service } },
+		{ service: { verb: "set", node: Node, service } },
+	]);
+	expect(result.committed).toBe(true);
+	onTestFinished(async () => void (await agent.client.catalog.deregister({ Node })));
+
+	await site.logs("verify: ");
+	await site.serves(["a"]);
+	expect(site.read("history")).toContain(":9 ");
+	expect(site.read("history")).not.toContain(`:${leaving.port} `);
+});
+
+test("a file that is put back lacks an instance that has left during verify, also with wait", async () => {
+	const verify = "test ! -e broken || { echo yes >verifying; until test -e go; do sleep 0.1; done; false; }";
+	const site = await prepareWithoutSocket(`command = "reload" verify = "${verify}" wait = "2s:2s"`);
+	const leaving = await site.addInstance("b");
+	site.edit("bin/reload", (text) => text.replace("sed ", "grep -c 'server b ' haproxy.cfg >>history; sed "));
+	site.start(["-config", "tool.hcl"]);
+	await site.isReady(true);
+
+	site.edit("broken", () => "yes");
+	await site.addInstance("c");
+	await eventually("verify", () => site.read("verifying") !== "");
+	await leaving.deregister();
+	site.edit("go", () => "yes");
+
+	await eventually("the load of the file that was put back", () => site.reloads() >= 4);
+	expect(site.read("history").split("\n")[3]).toBe("0");
+	await site.serves(["a", "c"]);
+});
+
+test("a file stays if the command fails with the old one too, so that HAProxy starts from it", async () => {
+	const site = await prepare(call("api"));
+	site.edit("tool.hcl", () => templateBlock(`command = "test ! -e broken && reload" on_fail = "rollback"`));
+	site.start(["-config", "tool.hcl", "-watch-templates", "-command-retry=false"]);
+	await site.isReady(true);
+
+	site.edit("broken", () => "yes");
+	site.save(call("web"));
+	await site.logs("will not run again");
+	await site.fileLists(["w"]);
+	await site.serves(["a"]);
+	await site.isReady(false);
+
+	await site.reloadByHand();
+	await site.serves(["w"]);
+});
+
+test("-once starts the dead HAProxy of a block, although the file is unchanged", async () => {
+	const site = await prepare(call("api"));
+	// The directory's own path is too long for the block's socket.
+	symlinkSync(site.path(""), site.path("../site"));
+	const block = `socket = "${site.path("../site/haproxy.sock")}" config = "haproxy.cfg" reload = "reload"`;
+	site.edit("tool.hcl", () => `${templateBlock("")} haproxy { ${block} }`);
+	const runOnce = async () => [(await site.run("-once", "-config", "tool.hcl")).exitCode, site.reloads()];
+	expect([await runOnce(), await runOnce()]).toEqual([
+		[0, 1],
+		[0, 1],
+	]);
+
+	process.kill(Number(site.read("haproxy.pid")), "SIGKILL");
+	await eventually("the end of HAProxy", () => site.processes().length === 0);
+	const script = site.read("bin/reload");
+	site.edit("bin/reload", () => "#!/bin/sh\nexit 1\n");
+	expect(await runOnce()).toEqual([14, 1]);
+
+	// A reboot also removes the socket.
+	rmSync(site.path("haproxy.sock"));
+	site.edit("bin/reload", () => script);
+	expect(await runOnce()).toEqual([0, 2]);
+	await site.serves(["a"]);
 });
 
 test("servers that a block's socket refuses are reloaded, verified and rolled back, also with -once", async () => {
