@@ -123,11 +123,12 @@ export interface AgentClient {
 	checks(options?: Filter): Promise<Readonly<Record<string, AgentCheck>>>;
 	/**
 	 * Registers a service, or replaces the one with the same ID. `replaceExistingChecks` removes any existing checks of
-	 * the service that are not in the registration.
+	 * the service that are not in the registration. Registrations with the same `container` keep the weight and the
+	 * maintenance that an operator has set, even across a deregistration.
 	 */
 	registerService(
 		registration: AgentServiceRegistration,
-		options?: CallOptions & { readonly replaceExistingChecks?: boolean },
+		options?: CallOptions & { readonly replaceExistingChecks?: boolean; readonly container?: string | undefined },
 	): Promise<void>;
 	deregisterService(id: string, options?: CallOptions): Promise<void>;
 	registerCheck(registration: AgentCheckRegistration, options?: CallOptions): Promise<void>;
@@ -240,7 +241,10 @@ export function createAgentClient(requester: Requester): AgentClient {
 		registerService: (registration, options) =>
 			put(v1("agent", "service", "register"), options, {
 				json: registration,
-				query: { "replace-existing-checks": options?.replaceExistingChecks === true ? "true" : undefined },
+				query: {
+					"replace-existing-checks": options?.replaceExistingChecks === true ? "true" : undefined,
+					container: options?.container,
+				},
 			}),
 		deregisterService: (id, options) => put(v1("agent", "service", "deregister", id), options),
 		registerCheck: (registration, options) => put(v1("agent", "check", "register"), options, { json: registration }),

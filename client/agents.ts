@@ -16,6 +16,8 @@ export interface AgentsClient {
 	): Promise<void>;
 	/** Gracefully takes an instance out of service, like `AgentClient.drain`. */
 	drain(node: string, id: string, options?: CallOptions & { readonly forMs?: number }): Promise<void>;
+	/** Changes the weight of an instance. A container keeps it until the container is removed. */
+	setWeight(node: string, id: string, weight: number, options?: CallOptions): Promise<void>;
 	deregisterService(node: string, id: string, options?: CallOptions): Promise<void>;
 }
 
@@ -32,6 +34,7 @@ export function createAgentsClient(requester: Requester): AgentsClient {
 			put([node, "service", "drain", id], options, {
 				for: options?.forMs === undefined ? undefined : `${options.forMs}ms`,
 			}),
+		setWeight: (node, id, weight, options) => put([node, "service", "weight", id], options, { weight }),
 		deregisterService: (node, id, options) => put([node, "service", "deregister", id], options),
 	};
 }

@@ -47,6 +47,7 @@ const cases: readonly Case[] = [
 		"PUT /v1/disco/agents/n/service/maintenance/w%2F1?enable=false",
 		(c) => c.agents.serviceMaintenance("n", "w/1", false),
 	],
+	["PUT /v1/disco/agents/n/service/weight/w?weight=9", (c) => c.agents.setWeight("n", "w", 9)],
 	["PUT /v1/disco/agents/n/service/drain/w?for=5000ms", (c) => c.agents.drain("n", "w", { forMs: 5000 })],
 	["PUT /v1/disco/agents/n/service/deregister/w", (c) => c.agents.deregisterService("n", "w")],
 	['PUT /v1/disco/cluster/join-token {"Kind":"client"}', (c) => c.membership.createJoinToken({ Kind: "client" }), {}],

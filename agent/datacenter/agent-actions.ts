@@ -44,7 +44,7 @@ interface WaitingAction {
 }
 
 /**
- * Relays actions (deregistering a service, or turning maintenance mode on or off) to other agents. The leader keeps an
+ * Relays actions (deregistering a service, or changing its weight or maintenance) to other agents. The leader keeps an
  * action in memory until the agent reports the result. Gossip only notifies the agent, which then fetches the action
  * with its own token, so a forged notification has no effect. If a node has no live agent, the action is applied to the
  * catalog instead.
@@ -87,7 +87,7 @@ export function agentsEndpoints(
 	return {
 		async act(node, action, options) {
 			await server.admit(options);
-			if (action.kind === "deregister" && action.serviceId === "")
+			if (action.kind !== "maintenance" && action.serviceId === "")
 				throw new DiscoError("SERVICE_UNKNOWN", "the service ID is missing");
 			const service = action.serviceId === "" ? undefined : requireService(server, node, action.serviceId);
 
@@ -137,6 +137,8 @@ function requireService({ store }: Server, node: string, id: string): ServiceRec
 
 function requireDisco({ name, isDisco }: KnownAgent, action: AgentAction): void {
 	if (isDisco) return;
+	if (action.kind === "weight")
+		throw new DiscoError("AGENT_FOREIGN", `node "${name}" runs a Consul agent; register the service with new Weights`);
 	throw new DiscoError(
 		"AGENT_FOREIGN",
 		`node "${name}" runs a Consul agent, which accepts this request only locally; run on that node: ${formatActionCommand("consul", action)}`,
@@ -164,6 +166,8 @@ async function actInCatalog(
 ): Promise<void> {
 	const record = server.store.node(node).value;
 	if (record === undefined) throw new DiscoError("AGENT_UNKNOWN", `no node is named "${node}"`);
+	if (kind === "weight")
+		throw new DiscoError("AGENT_GONE", `node "${node}" has no running agent; register the service with new Weights`);
 	if (kind === "maintenance" && agent !== undefined)
 		throw new DiscoError(
 			"AGENT_GONE",

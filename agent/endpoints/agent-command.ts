@@ -4,8 +4,9 @@ import type { AgentAction } from "./endpoints.ts";
 /** Returns the shell command that performs the action on the agent's own machine. */
 export function formatActionCommand(
 	program: "consul" | "disco",
-	{ kind, serviceId, enable, reason }: AgentAction,
+	{ kind, serviceId, enable, reason, weight }: AgentAction,
 ): string {
+	if (kind === "weight") return `${program} services weight ${shellWord(serviceId)} ${weight}`;
 	if (kind === "deregister") return `${program} services deregister ${formatFlag("id", serviceId)}`;
 
 	const words = [`${program} maint ${enable ? "-enable" : "-disable"}`];

@@ -601,8 +601,12 @@ export interface CaEndpoints {
  * request itself.
  */
 export interface AgentAction {
-	/** `maintenance` turns maintenance mode on or off for a service or the node. `deregister` removes a service. */
-	readonly kind: "maintenance" | "deregister";
+	/**
+	 * `maintenance` turns maintenance mode on or off for a service or the node. `deregister` removes a service, and
+	 * `weight` changes its weight.
+	 */
+	readonly kind: "maintenance" | "deregister" | "weight";
+	readonly weight?: number;
 	/** Empty for the node itself. */
 	readonly serviceId: string;
 	/** Whether to turn maintenance mode on or off. */

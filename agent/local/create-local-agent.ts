@@ -6,6 +6,7 @@ import { createConfirmationWait } from "./confirmation-wait.ts";
 import type { AgentMemberRecord, LocalAgent, ReportCheck } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
 import { type OldAddresses, trackOldAddresses } from "./old-addresses.ts";
+import { Overrides } from "./overrides.ts";
 import { createRegistrationTable, type RegistrationTable } from "./registration-table.ts";
 import { createRegistrations, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
@@ -108,10 +109,11 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 			});
 		},
 	});
-	const registrations = createRegistrations({ table, store, health, sync });
+	const overrides = new Overrides(store);
+	const registrations = createRegistrations({ table, store, health, overrides, sync });
 	const confirmation = createConfirmationWait({ table, health, clock, logger });
 
-	const resumeCheck = await restoreRegistrations({ table, store, health, scriptChecks }, options);
+	const resumeCheck = await restoreRegistrations({ table, store, health, overrides, scriptChecks }, options);
 
 	// Containers may have new addresses after a restart, so they are critical until they are registered again. After a
 	// quick restart, the catalog learns that only if the registrator does not confirm them in time.
@@ -140,7 +142,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		async inBatch(change, { isStartup } = { isStartup: false }) {
 			const { write, waitForWrites } = sync.batch();
 			const batchHealth = isStartup ? { ...health, add: resumeCheck } : health;
-			const batch = createRegistrations({ table, store, health: batchHealth, sync: { write } });
+			const batch = createRegistrations({ table, store, health: batchHealth, overrides, sync: { write } });
 			await change({
 				...batch,
 				dropOthers: (keep, includeApi, pause) => dropOthers(table, batch, keep, { includeApi, pause }),
@@ -166,6 +168,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 				const check = table.checks.get(id);
 				if (check !== undefined && isStoredOnDisk(check)) await store.saveCheck(check);
 			}
+			await overrides.saveAgain();
 		},
 
 		close() {

@@ -135,6 +135,64 @@ describe("local agent", () => {
 		endpoints = await catalog();
 	});
 
+	describe("what an operator has set for a container", () => {
+		const container = (name: string) => ({ ...api, container: name });
+		const settings = (agent: RunningLocalAgent, id = "api-1") => [
+			agent.services().get(id)?.content.weights.passing,
+			agent.checks().get(`_service_maintenance:${id}`)?.current.notes,
+		];
+
+		async function startWithSettings(change: Partial<LocalAgentOptions> = {}) {
+			const agent = await start(change);
+			await register(agent, service("api-1"), [], container("a"));
+			await agent.setWeight("api-1", 9);
+			await agent.serviceMaintenance("api-1", true, "draining until noon", "");
+			await agent.serviceMaintenance("api-1", true, "broken", "");
+			return agent;
+		}
+
+		it("survives restarts of the container and the agent, and a new name", async () => {
+			const store = createDiskStore(new FakeDisk(), "/data");
+			const first = await startWithSettings({ store });
+			await first.deregisterService("api-1");
+			first.close();
+
+			const agent = await start({ store });
+			await register(agent, service("api-2"), [], container("a"));
+			expect(settings(agent, "api-2")).toEqual([9, "broken"]);
+			expect((await describeCatalog(endpoints))["api-2"]).toContain("_service_maintenance:api-2=critical");
+		});
+
+		it.each([true, false])("does not pass to another container (deregistered: %s)", async (deregisters) => {
+			const agent = await startWithSettings();
+			if (deregisters) await agent.deregisterService("api-1");
+			await register(agent, service("api-1"), [], container("b"));
+			expect(settings(agent)).toEqual([1, undefined]);
+		});
+
+		it("includes neither a drain nor maintenance that has ended", async () => {
+			const agent = await startWithSettings();
+			await agent.serviceMaintenance("api-1", false, "", "");
+			await agent.serviceMaintenance("api-1", true, "draining until noon", "");
+			await agent.deregisterService("api-1");
+			await register(agent, service("api-1"), [], container("a"));
+			expect(settings(agent)).toEqual([9, undefined]);
+		});
+
+		it("ends with the registration for other instances, and is refused for one from a file", async () => {
+			const agent = await start();
+			await register(agent, service("api-1"), [], api);
+			await agent.setWeight("api-1", 9);
+			await agent.serviceMaintenance("api-1", true, "broken", "");
+			expect(settings(agent)).toEqual([9, "broken"]);
+
+			await agent.deregisterService("api-1");
+			await register(agent, service("api-1"), [], { ...api, source: "file" });
+			expect(settings(agent)).toEqual([1, undefined]);
+			await expect(agent.setWeight("api-1", 9)).rejects.toMatchObject({ code: "SERVICE_IN_FILE" });
+		});
+	});
+
 	it("acknowledges a registration when the catalog has it and the node", async () => {
 		const agent = await start();
 		await register(agent, service("api-1"), [plan()], api);

@@ -10,6 +10,8 @@ export interface LocalService {
 	 */
 	readonly token: string;
 	readonly source: Source;
+	/** Identifies a port of a container, from the container's creation to its removal. */
+	readonly container?: string | undefined;
 }
 
 export interface LocalCheck {
@@ -57,6 +59,8 @@ export interface LocalAgent {
 			readonly replaceExistingChecks: boolean;
 			/** Default: `api`. */
 			readonly source?: Source;
+			/** See `LocalService.container`. The instance gets the weight and maintenance that were last set for it. */
+			readonly container?: string | undefined;
 		},
 	): Promise<void>;
 	/** Fails with `SERVICE_UNKNOWN`. */
@@ -69,6 +73,8 @@ export interface LocalAgent {
 	updateTtlCheck(id: string, status: CheckStatus, output: string): Promise<void>;
 	/** Enables or disables maintenance mode for a service. Fails with `SERVICE_UNKNOWN`. */
 	serviceMaintenance(id: string, enable: boolean, reason: string, token: string): Promise<void>;
+	/** Changes the weight of a service. Fails with `SERVICE_UNKNOWN`, or `SERVICE_IN_FILE`. */
+	setWeight(id: string, weight: number): Promise<void>;
 	nodeMaintenance(enable: boolean, reason: string, token: string): Promise<void>;
 	/** Returns the members of the gossip pool, starting with this agent. */
 	members(): readonly AgentMemberRecord[];

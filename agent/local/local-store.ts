@@ -4,7 +4,14 @@ import type { Disk } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
-import { parseStoredCheck, parseStoredService, parseStoredTtlState, type TtlState } from "./stored-records.ts";
+import {
+	type Override,
+	parseStoredCheck,
+	parseStoredOverride,
+	parseStoredService,
+	parseStoredTtlState,
+	type TtlState,
+} from "./stored-records.ts";
 
 /** Stores registrations across restarts. Each promise resolves once the change would survive a crash. */
 export interface LocalStore {
@@ -13,13 +20,15 @@ export interface LocalStore {
 	 * lost. A file from a newer version is left intact, because that version can still read it, and loading fails with
 	 * `LOCAL_STATE_CORRUPT`.
 	 */
-	load(): Promise<{ services: LocalService[]; checks: LocalCheck[]; ttlStates: TtlState[] }>;
+	load(): Promise<{ services: LocalService[]; checks: LocalCheck[]; ttlStates: TtlState[]; overrides: Override[] }>;
 	saveService(service: LocalService): Promise<void>;
 	removeService(id: string): Promise<void>;
 	saveCheck(check: LocalCheck): Promise<void>;
 	removeCheck(id: string): Promise<void>;
 	saveTtlState(state: TtlState): Promise<void>;
 	removeTtlState(checkId: string): Promise<void>;
+	saveOverride(override: Override): Promise<void>;
+	removeOverride(key: string): Promise<void>;
 	/** Returns whether services or checks are being written or removed. */
 	isChanging(): boolean;
 }
@@ -38,36 +47,45 @@ export interface ForeignRecords {
 /** Files with a higher version are rejected, because this version of disco could misread them. */
 const formatVersion = 1;
 
-const recordParsers = { service: parseStoredService, check: parseStoredCheck, state: parseStoredTtlState } as const;
+const recordParsers = {
+	service: parseStoredService,
+	check: parseStoredCheck,
+	state: parseStoredTtlState,
+	override: parseStoredOverride,
+} as const;
 
 /** Parts of the log message about a lost file: "..., so the DESCRIPTION is lost; ADVICE". */
 const recordDescriptions = {
 	service: "service stored in that file",
 	check: "check stored in that file",
 	state: "last report of a TTL check",
+	override: "changed weight or maintenance of a container",
 } as const;
 const advice = {
 	service: "register it again",
 	check: "register it again",
 	state: "the check starts with the status that it was registered with",
+	override: "set it again",
 } as const;
 
 /** A store that keeps nothing, for `-dev`. */
 export const memoryStore: LocalStore = {
-	load: async () => ({ services: [], checks: [], ttlStates: [] }),
+	load: async () => ({ services: [], checks: [], ttlStates: [], overrides: [] }),
 	saveService: async () => {},
 	removeService: async () => {},
 	saveCheck: async () => {},
 	removeCheck: async () => {},
 	saveTtlState: async () => {},
 	removeTtlState: async () => {},
+	saveOverride: async () => {},
+	removeOverride: async () => {},
 	isChanging: () => false,
 };
 
 /**
- * Stores each service, check and TTL state in its own JSON file, in `services/`, `checks/` and `checks/state/` under
- * `root`. The files are replaced atomically, and have mode 0600 because they contain tokens. IDs can contain any
- * character, so each file is named after the SHA-256 of its ID.
+ * Stores each record in its own JSON file, in `services/`, `checks/`, `checks/state/` and `overrides/` under `root`.
+ * The files are replaced atomically, and have mode 0600 because they contain tokens. IDs can contain any character, so
+ * each file is named after the SHA-256 of its ID.
  */
 export function createDiskStore(
 	disk: Disk,
@@ -75,7 +93,12 @@ export function createDiskStore(
 	logger: Logger = silentLogger,
 	foreign?: ForeignRecords,
 ): LocalStore {
-	const dirs = { service: `${root}/services`, check: `${root}/checks`, state: `${root}/checks/state` } as const;
+	const dirs = {
+		service: `${root}/services`,
+		check: `${root}/checks`,
+		state: `${root}/checks/state`,
+		override: `${root}/overrides`,
+	} as const;
 	const recordPath = (kind: keyof typeof dirs, id: string) =>
 		`${dirs[kind]}/${createHash("sha256").update(id).digest("hex")}`;
 
@@ -88,8 +111,7 @@ export function createDiskStore(
 	let changeCount = 0;
 
 	function enqueue(kind: keyof typeof dirs, path: string, operation: () => Promise<void>): Promise<void> {
-		// TTL states do not count for `isChanging`.
-		const countedChange = kind === "state" ? 0 : 1;
+		const countedChange = kind === "service" || kind === "check" ? 1 : 0;
 		changeCount += countedChange;
 
 		const operations = pendingByPath.get(path) ?? new InOrder();
@@ -165,8 +187,9 @@ export function createDiskStore(
 			services: await loadAll<LocalService>("service"),
 			checks: await loadAll<LocalCheck>("check"),
 			ttlStates: await loadAll<TtlState>("state"),
+			overrides: await loadAll<Override>("override"),
 		}),
-		saveService: ({ content, token }) => save("service", content.id, { content, token }),
+		saveService: ({ content, token, container }) => save("service", content.id, { content, token, container }),
 		removeService: (id) => remove("service", id),
 		// The check's result is not stored. As in Consul, a check starts with the status from its registration after a
 		// restart.
@@ -175,6 +198,8 @@ export function createDiskStore(
 		removeCheck: (id) => remove("check", id),
 		saveTtlState: (state) => save("state", state.checkId, state),
 		removeTtlState: (checkId) => remove("state", checkId),
+		saveOverride: (override) => save("override", override.key, override),
+		removeOverride: (key) => remove("override", key),
 		isChanging: () => changeCount > 0,
 	};
 }
@@ -194,7 +219,7 @@ function notStoredError(path: string, error: unknown): DiscoError {
  */
 function parseFile(
 	path: string,
-	kind: "service" | "check" | "state",
+	kind: keyof typeof recordParsers,
 	bytes: Uint8Array,
 	foreign: ForeignRecords | undefined,
 ): unknown {
@@ -206,7 +231,7 @@ function parseFile(
 	}
 
 	if (typeof parsed !== "object" || parsed === null) return undefined;
-	if (!("version" in parsed)) return parseForeignRecord(kind, parsed, foreign);
+	if (!("version" in parsed)) return kind === "override" ? undefined : parseForeignRecord(kind, parsed, foreign);
 	if (typeof parsed.version === "number" && parsed.version > formatVersion) {
 		throw new DiscoError(
 			"LOCAL_STATE_CORRUPT",
@@ -218,11 +243,7 @@ function parseFile(
 	return parsed.version === formatVersion ? recordParsers[kind](value) : undefined;
 }
 
-function parseForeignRecord(
-	kind: keyof typeof recordParsers,
-	file: unknown,
-	foreign: ForeignRecords | undefined,
-): unknown {
+function parseForeignRecord(kind: keyof ForeignRecords, file: unknown, foreign: ForeignRecords | undefined): unknown {
 	try {
 		return recordParsers[kind](foreign?.[kind](file));
 	} catch {

@@ -1,3 +1,4 @@
+import { isDrainReason } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { type CheckPlan, inheritedServiceFields, maintenanceId, type Source } from "../registration/index.ts";
@@ -6,6 +7,7 @@ import { type CheckHealth, unknownCheckError } from "./check-health.ts";
 import type { LocalAgent, LocalCheck, LocalService } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
 import { createMaintenancePlan } from "./maintenance.ts";
+import type { Overrides } from "./overrides.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { isStoredOnDisk, unconfirmedCheckId } from "./unconfirmed.ts";
 
@@ -13,6 +15,7 @@ export interface RegistrationDependencies {
 	readonly table: RegistrationTable;
 	readonly store: LocalStore;
 	readonly health: CheckHealth;
+	readonly overrides: Overrides;
 	readonly sync: Pick<CatalogSync, "write">;
 }
 
@@ -24,6 +27,7 @@ export type Registrations = Pick<
 	| "registerCheck"
 	| "deregisterCheck"
 	| "serviceMaintenance"
+	| "setWeight"
 	| "nodeMaintenance"
 >;
 
@@ -32,7 +36,13 @@ export type Registrations = Pick<
  * the catalog. A service is saved and published at the same time, so that it gets requests sooner. If a crash
  * interrupts a change before it reaches the disk, that change was never acknowledged.
  */
-export function createRegistrations({ table, store, health, sync }: RegistrationDependencies): Registrations {
+export function createRegistrations({
+	table,
+	store,
+	health,
+	overrides,
+	sync,
+}: RegistrationDependencies): Registrations {
 	/**
 	 * Notifies the clients that are waiting for a change on this agent, and writes the change to the catalog. `units`
 	 * holds the IDs of the affected services, or an empty string for the node.
@@ -46,12 +56,24 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		await Promise.all([store.removeCheck(id), store.removeTtlState(id)]);
 	}
 
-	const registerService: LocalAgent["registerService"] = async (content, plans, options) => {
-		const { token, source = "api" } = options;
-		const service: LocalService = { content, token, source };
+	/** Returns whether the service takes its ID from another container, which an operator has put into maintenance. */
+	function endsMaintenance({ content, container }: LocalService): boolean {
+		const previous = table.services.get(content.id);
+		if (container === undefined || previous === undefined || previous.container === container) return false;
+		return overrides.find(previous)?.maintenance !== undefined && table.checks.has(maintenanceId(content.id));
+	}
+
+	const registerService: LocalAgent["registerService"] = async (content, ownPlans, options) => {
+		const { token, source = "api", container } = options;
+		const registered: LocalService = { content, token, source, ...(container !== undefined && { container }) };
+		const { weight, maintenance } = overrides.find(registered) ?? {};
+		const service = weight === undefined ? registered : withWeight(registered, weight);
+
+		const plans = maintenance === undefined ? ownPlans : [...ownPlans, createMaintenancePlan(content, maintenance)];
 		const addedChecks = plans.map((plan) => createCheck(table, withServiceFields(plan, content), token, source));
 		const addedIds = new Set(addedChecks.map(({ current }) => current.checkId));
 		const replacedIds = options.replaceExistingChecks ? findReplacedCheckIds(table, content.id, addedIds) : [];
+		if (maintenance === undefined && endsMaintenance(service)) replacedIds.push(maintenanceId(content.id));
 
 		table.setService(service);
 		for (const id of replacedIds) health.remove(id);
@@ -95,7 +117,10 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		const check = table.checks.get(id);
 		if (check === undefined) throw unknownCheckError(id);
 		health.remove(id);
-		await removeCheckFiles(id);
+
+		const service = table.services.get(check.current.serviceId);
+		const endsOverride = service !== undefined && id === maintenanceId(service.content.id);
+		await Promise.all([removeCheckFiles(id), endsOverride && overrides.change(service, { maintenance: undefined })]);
 		await publish([check.current.serviceId], [id]);
 	}
 
@@ -106,10 +131,18 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		token: string,
 	): Promise<void> {
 		const id = maintenanceId(service?.content.id);
-		// As in Consul, enabling maintenance twice keeps the first reason, and disabling it twice succeeds.
-		if (table.checks.has(id) === enable) return;
-		if (enable) await addCheck(createCheck(table, createMaintenancePlan(service?.content, reason), token, "api"));
-		else await deregisterCheck(id);
+		// As in Consul, disabling maintenance twice succeeds, and enabling it twice keeps the first reason.
+		if (!enable) return table.checks.has(id) ? deregisterCheck(id) : undefined;
+
+		// A container's drain ends by itself, so an operator's maintenance replaces it.
+		const isLasting = service?.container !== undefined && !isDrainReason(reason);
+		const isNew = isLasting ? overrides.find(service)?.maintenance === undefined : !table.checks.has(id);
+		if (!isNew) return;
+
+		await Promise.all([
+			isLasting && overrides.change(service, { maintenance: reason }),
+			addCheck(createCheck(table, createMaintenancePlan(service?.content, reason), token, "api")),
+		]);
 	}
 
 	return {
@@ -134,8 +167,26 @@ export function createRegistrations({ table, store, health, sync }: Registration
 			await setMaintenance(service, enable, reason, token);
 		},
 
+		async setWeight(id, weight) {
+			const known = table.services.get(id);
+			if (known === undefined) throw unknownServiceError(id);
+			if (known.source !== "api")
+				throw new DiscoError("SERVICE_IN_FILE", `a file defines the service "${id}"; set "weights" there, and reload`);
+
+			const service = withWeight(known, weight);
+			table.setService(service);
+			await Promise.all([overrides.change(service, { weight }), store.saveService(service), publish([id])]);
+		},
+
 		nodeMaintenance: (enable, reason, token) => setMaintenance(undefined, enable, reason, token),
 	};
+}
+
+/** An instance whose registration gives it another weight during a warning keeps that, unless it is the higher one. */
+function withWeight(service: LocalService, weight: number): LocalService {
+	const { passing, warning } = service.content.weights;
+	const weights = { passing: weight, warning: warning === passing ? weight : Math.min(warning, weight) };
+	return { ...service, content: { ...service.content, weights } };
 }
 
 function unknownServiceError(id: string): DiscoError {

@@ -17,11 +17,18 @@ interface RestoreOptions {
  * check, for the checks of the configuration. Fails with `LOCAL_STATE_CORRUPT`.
  */
 export async function restoreRegistrations(
-	{ table, store, health, scriptChecks }: Omit<RegistrationDependencies, "sync"> & { readonly scriptChecks: boolean },
+	{
+		table,
+		store,
+		health,
+		overrides,
+		scriptChecks,
+	}: Omit<RegistrationDependencies, "sync"> & { readonly scriptChecks: boolean },
 	{ previousRun, clock, logger }: RestoreOptions,
 ): Promise<CheckHealth["add"]> {
 	const stored = await store.load();
 	for (const service of stored.services) table.setService(service);
+	overrides.restore(stored.overrides);
 
 	const resumeCheck = createCheckResumer({ health, ttlStates: stored.ttlStates, previousRun, clock });
 	for (const check of stored.checks) {

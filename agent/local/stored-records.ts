@@ -15,6 +15,16 @@ export interface TtlState {
 	readonly expiresAtMs: number;
 }
 
+/** What an operator has set for an instance of a container. */
+export interface Override {
+	readonly key: string;
+	/** A newer record has a higher number. */
+	readonly number: number;
+	readonly weight?: number | undefined;
+	/** The reason, which may be empty, while the instance is in maintenance. */
+	readonly maintenance?: string | undefined;
+}
+
 /**
  * The code below validates the records in the files of the data directory. Fields that older versions did not write get
  * their defaults. The functions return undefined if a field has the wrong type, because such a record would otherwise
@@ -135,8 +145,19 @@ const stateFields: Fields = {
 	expiresAtMs: required(isNumber),
 };
 
+const overrideFields: Fields = {
+	key: required(isText),
+	number: required(isNumber),
+	weight: optional(isNumber),
+	maintenance: optional(isText),
+};
+
+export function parseStoredOverride(value: unknown): Override | undefined {
+	return completeRecord(value, overrideFields) as Override | undefined;
+}
+
 export function parseStoredService(value: unknown): LocalService | undefined {
-	const record = completeRecord(value, { token: textField });
+	const record = completeRecord(value, { token: textField, container: optional(isText) });
 	const content = completeRecord(record?.["content"], serviceFields);
 	return content === undefined ? undefined : ({ ...record, content, source: "api" } as unknown as LocalService);
 }

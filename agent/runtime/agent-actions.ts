@@ -116,7 +116,7 @@ async function performAction(action: PendingAction, { local, tokens }: ActionDep
 	const { kind, serviceId, serviceName, enable, reason } = action;
 	// An action without a service applies to the node.
 	if (serviceId === "") {
-		if (kind === "deregister") throw new DiscoError("ACTION_UNKNOWN", "an agent cannot remove its own node");
+		if (kind !== "maintenance") throw new DiscoError("ACTION_UNKNOWN", `the action "${kind}" needs a service`);
 		return local.nodeMaintenance(enable, reason, tokens.forAgent());
 	}
 
@@ -130,6 +130,7 @@ async function performAction(action: PendingAction, { local, tokens }: ActionDep
 		);
 
 	if (kind === "deregister") return local.deregisterService(serviceId);
+	if (kind === "weight") return local.setWeight(serviceId, action.weight || 1);
 	// The maintenance check is written to the catalog with the same token as its service.
 	const token = service.token || (service.source === "file" ? tokens.forFileRegistrations() : "");
 	return local.serviceMaintenance(serviceId, enable, reason, token);

@@ -6,6 +6,7 @@ import {
 	projectKey,
 	unconfirmedPrefix,
 } from "../../lib/catalog/container-instances.ts";
+import { parseWeight } from "../../lib/catalog/weight.ts";
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { type Activity, untilNextTickMs } from "../../lib/env/index.ts";
 import { worstStatus } from "../../template/dependencies/index.ts";
@@ -87,10 +88,13 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 		const instance = containerToInstance(service, local.node, checksByService.get(service.id) ?? []);
 		const withSameRules = byRules.get(routeRulesKey(instance)) ?? [];
 
-		// The container inherits its predecessor's indexes and weights, so that it keeps its rank among the instances.
+		// The container inherits its predecessor's indexes, so that it keeps its rank among the instances.
 		const predecessor = findPredecessor(service.id, withSameRules.filter(isLocal), local);
 		const { CreateIndex } = predecessor ?? instance;
-		const { ModifyIndex, Weights } = predecessor ?? withSameRules[0] ?? instance;
+		const { ModifyIndex } = predecessor ?? withSameRules[0] ?? instance;
+		// An operator may have changed the weight of a known container.
+		const isKnown = predecessor?.ID === service.id && predecessor.Meta["weight"] === service.meta["weight"];
+		const { Weights } = isKnown ? predecessor : instance;
 
 		// Until the agent reports a result for its check, a known container keeps its last status.
 		const awaitsCheckResult = service.hasCheck && !checksByService.has(service.id);
@@ -128,12 +132,13 @@ function routeRulesKey({ Name, Meta, Tags }: RouteInstance): string {
 function containerToInstance(service: ContainerService, Node: string, checks: Checks): RouteInstance {
 	const { id: ID, name: Name, address: Address, port: Port, meta: Meta, tags: Tags = [], hasCheck } = service;
 	const isUnchecked = hasCheck === true && checks.length === 0;
+	const weight = parseWeight(Meta["weight"]) ?? 1;
 
 	return {
 		...{ Node, ID, Name, Address, Port, Meta, Tags },
 		Status: isUnchecked ? "critical" : worstStatus(checks),
 		Failing: isUnchecked ? "First check" : (checks.find(({ Status }) => Status !== "passing")?.Name ?? ""),
-		Weights: { Passing: 1, Warning: 1 },
+		Weights: { Passing: weight, Warning: weight },
 		// The container is not in the catalog yet, so it counts as the one that was registered last.
 		CreateIndex: Number.MAX_SAFE_INTEGER,
 		ModifyIndex: 0,

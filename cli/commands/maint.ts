@@ -3,9 +3,9 @@ import { type AgentCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "..
 import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
+import { findInstanceByName } from "../input/find-instance.ts";
 import { allServices, type HiddenEntries, named } from "../input/hidden-entries.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
-import { unknownServiceError } from "../output/unknown-service.ts";
 
 export const maint = simpleCommand({
 	usage: "[options]",
@@ -22,7 +22,11 @@ export const maint = simpleCommand({
 		enable: { kind: "bool", usage: "Start maintenance" },
 		node: { kind: "string", usage: "Name of another node (default: the agent's own)", placeholder: "name" },
 		reason: { kind: "string", usage: "Reason to show in the check", placeholder: "text" },
-		service: { kind: "string", usage: "ID of a service (default: the whole node)", placeholder: "id" },
+		service: {
+			kind: "string",
+			usage: "ID of a service, or CONTAINER@NODE (default: the whole node)",
+			placeholder: "id",
+		},
 		...formatFlags,
 		...clientFlags,
 	},
@@ -49,7 +53,9 @@ export const maint = simpleCommand({
 			else if (service === undefined) await client.agent.maintenance(enable, options);
 			else {
 				await client.agent.serviceMaintenance(service, enable, options).catch(async (error: unknown) => {
-					throw isHttpStatus(error, 404) ? await unknownServiceError(client, service) : error;
+					if (!isHttpStatus(error, 404)) throw error;
+					const found = await findInstanceByName(client, service);
+					await client.agents.serviceMaintenance(found.node, found.service.ID, enable, options);
 				});
 			}
 

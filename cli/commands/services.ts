@@ -26,6 +26,10 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Register services from options or files",
 		load: async () => (await import("./services/register.ts")).servicesRegister,
 	},
+	weight: {
+		summary: "Change an instance's share of the requests",
+		load: async () => (await import("./services/weight.ts")).servicesWeight,
+	},
 };
 const group = commandGroup("List, register and deregister services.", commands);
 

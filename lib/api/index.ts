@@ -71,7 +71,13 @@ export {
 export type { ChangedService, ServiceChanges, ServiceInstances } from "./instances.ts";
 export type { KvChanges, KvCheck, KvPage, KvPageEntry, KvPair, KvRevision, KvSyntaxError } from "./kv.ts";
 export type { SessionLocks } from "./locks.ts";
-export { isMaintenanceCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "./maintenance.ts";
+export {
+	drainReasonPrefix,
+	isDrainReason,
+	isMaintenanceCheck,
+	nodeMaintenanceId,
+	serviceMaintenancePrefix,
+} from "./maintenance.ts";
 export type {
 	AutopilotConfiguration,
 	AutopilotHealth,

@@ -10,3 +10,8 @@ export const serviceMaintenancePrefix = "_service_maintenance:";
 export function isMaintenanceCheck(checkId: string): boolean {
 	return checkId === nodeMaintenanceId || checkId.startsWith(serviceMaintenancePrefix);
 }
+
+/** The start of a maintenance's reason if the instance is only finishing its requests before it stops. */
+export const drainReasonPrefix = "draining until ";
+
+export const isDrainReason = (reason: string): boolean => reason.startsWith(drainReasonPrefix);

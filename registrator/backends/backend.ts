@@ -26,8 +26,11 @@ export interface Backend {
 	readonly name: string;
 	/** Succeeds if the registry accepts writes. */
 	ping(): Promise<void>;
-	/** `predecessor` is the same instance under its previous ID, whose check status the service starts with. */
-	register(service: WantedService, predecessor?: RegistryEntry): Promise<void>;
+	/**
+	 * `predecessor` is the same instance under its previous ID, whose check status the service starts with. With
+	 * `containerId`, the registry can recognize the instance after a restart of its container.
+	 */
+	register(service: WantedService, predecessor?: RegistryEntry, containerId?: string): Promise<void>;
 	/** Removes an entry. Also succeeds if it does not exist. */
 	deregister(entry: RegistryEntry): Promise<void>;
 	/** Returns all entries, including those of other programs. */

@@ -215,7 +215,16 @@ export class EntryTable {
 		if (this.#rejectedEpochs.get(entry.key) === epoch) return undefined;
 
 		const predecessor = unclaimed.find((other) => other.instance === instance)?.entry;
-		return { kind: "register", entry, service, epoch, instance, predecessor, isRepeat };
+		return {
+			kind: "register",
+			entry,
+			service,
+			epoch,
+			instance,
+			containerId: winner.containerId,
+			predecessor,
+			isRepeat,
+		};
 	}
 
 	/** Returns the operation that writes a registered entry's condition, or undefined if there is nothing to write. */

@@ -25,6 +25,7 @@ export type Operation =
 			readonly epoch: number;
 			/** See `Claim.instance`. */
 			readonly instance: string;
+			readonly containerId: string;
 			/** The entry that the same instance has under its previous ID, if its container was renamed. */
 			readonly predecessor: RegistryEntry | undefined;
 			/** True if, as far as we know, the registry already has this entry. */

@@ -101,7 +101,8 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 			: options.times?.beginWrite(operation.entry, operation.kind === "deregister");
 
 		try {
-			if (operation.kind === "register") await backend.register(operation.service, operation.predecessor);
+			if (operation.kind === "register")
+				await backend.register(operation.service, operation.predecessor, operation.containerId);
 			else if (operation.kind === "condition") await backend.conditions?.write(operation.entry, operation.change);
 			else await backend.deregister(operation.entry);
 

@@ -122,6 +122,25 @@ it("a database admits its own project, and another one only when it is named", a
 	await recipe.deploy("web");
 });
 
+it("a canary gets a tenth of the requests, and then half of them, also after its restart", async () => {
+	const recipe = new Recipe("canary.md", machine);
+	recipe.save(recipe.block("yaml", "Set it up"));
+	await recipe.follow("Set it up");
+	await recipe.shows("curl https://shop.example.com", "shop:2");
+	await recipe.shows("curl https://shop.example.com", "shop:1");
+
+	const percentOf = async (count: number) =>
+		(100 * (await recipe.run(`curl -sS 'https://shop.example.com/?[1-${count}]'`)).split("shop:2").slice(1).length) /
+		count;
+	expect(Math.abs((await percentOf(2_000)) - 10)).toBeLessThanOrEqual(2);
+
+	await recipe.follow("Change the share");
+	await recipe.run("docker compose restart canary");
+	await eventually("half of the requests", async () => Math.abs((await percentOf(200)) - 50) <= 2);
+	await recipe.follow("Go back");
+	expect(await percentOf(20)).toBe(0);
+});
+
 it("visitors move from blue to green and back without a failed request", async () => {
 	const recipe = new Recipe("blue-green.md", machine);
 	recipe.save(recipe.block("yaml", "Set it up"));

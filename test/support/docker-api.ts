@@ -12,6 +12,8 @@ export interface DockerApi {
 	/** Starts a container that publishes port 80 as `hostPort`, unless `draft` overrides that. */
 	start(name: string, hostPort: number, draft?: ContainerDraft): void;
 	die(name: string): void;
+	/** Starts a container that has died. */
+	startAgain(name: string): void;
 	/** Like `die`, but also reports that the container was removed. */
 	remove(name: string): void;
 	/** Drops every connection, like an engine that restarts, and keeps serving. */
@@ -28,6 +30,7 @@ interface Simulated {
 /** Starts the engine on the socket with this path. */
 export async function startDockerApi(socket: string): Promise<DockerApi> {
 	const running = new Map<string, Simulated>();
+	const restarts = new Map<string, () => Simulated>();
 	const listeners = new Set<ServerResponse>();
 	const json = (response: ServerResponse, status: number, body: unknown) =>
 		response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
@@ -66,6 +69,12 @@ export async function startDockerApi(socket: string): Promise<DockerApi> {
 		address: `unix://${socket}`,
 		start(name, hostPort, draft) {
 			const container = simulated(name, hostPort, draft);
+			restarts.set(name, () => simulated(name, hostPort, draft, container.id));
+			running.set(name, container);
+			tell("start", name, container.id);
+		},
+		startAgain(name) {
+			const container = restarts.get(name)?.() as Simulated;
 			running.set(name, container);
 			tell("start", name, container.id);
 		},
@@ -95,9 +104,9 @@ const restOfInspection = { HostConfig: { Padding: "x".repeat(4_000) } };
 
 let started = 0;
 
-function simulated(name: string, hostPort: number, overrides: ContainerDraft = {}): Simulated {
+function simulated(name: string, hostPort: number, overrides: ContainerDraft = {}, knownId?: string): Simulated {
 	started++;
-	const id = createHash("sha256").update(`${name} ${started}`).digest("hex");
+	const id = knownId ?? createHash("sha256").update(`${name} ${started}`).digest("hex");
 	const address = overrides.addresses?.["bridge"] ?? "172.17.0.2";
 	const draft = { name, published: { "80/tcp": [`0.0.0.0:${hostPort}`] }, environment: { SERVICE_NAME: "api" } };
 	const response = inspectResponse({ ...draft, ...overrides }) as {

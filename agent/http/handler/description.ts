@@ -77,6 +77,8 @@ export const parameters = {
 	"relay-factor": ["integer", "number of members that relay the message, 0 to 5"],
 	release: ["string", "release the lock held by this session"],
 	renew: ["string", "extend the announcement with this ID and start time, instead of sending it again"],
+	container: ["string", "names a container's port, whose changed weight and maintenance outlast a deregistration"],
+	weight: ["integer", "the instance's share of the requests, 1 to 65535"],
 	"replace-existing-checks": ["flag", "remove the checks that are not in the request"],
 	route: ["string", "address of a route"],
 	routes: ["flag", "also return the balancers' routes"],

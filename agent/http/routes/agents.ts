@@ -1,3 +1,4 @@
+import { parseWeight, weightMax } from "../../../lib/catalog/weight.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AgentAction } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -11,7 +12,7 @@ import { requireFamily } from "./families.ts";
 /**
  * `/v1/disco/agents/NODE/ACTION` (disco only) makes the agent on another node act as if its `/v1/agent/ACTION` endpoint
  * had been called. The actions are `maintenance`, `service/maintenance/ID`, `service/drain/ID` and
- * `service/deregister/ID`.
+ * `service/deregister/ID`. `service/weight/ID` exists only here.
  */
 export const agentsRoutes: readonly Route[] = [
 	{
@@ -19,9 +20,9 @@ export const agentsRoutes: readonly Route[] = [
 		about: {
 			PUT: {
 				summary:
-					"Run an action on a node's agent: maintenance, service/maintenance/ID, service/drain/ID or service/deregister/ID",
+					"Run an action on a node's agent: maintenance, service/maintenance/ID, service/drain/ID, service/weight/ID or service/deregister/ID",
 				item: "node_and_action",
-				query: ["dc", "enable", "reason", "for"],
+				query: ["dc", "enable", "reason", "for", "weight"],
 			},
 		},
 		methods: { PUT: { permission: "guarded", calls: ["agents.act"], handle: runAction } },
@@ -45,16 +46,21 @@ function parseAction(request: ApiRequest, context: Context): { readonly node: st
 	// An empty service ID selects maintenance mode for the whole node.
 	if (path === "maintenance") return { node, action: maintenanceAction("") };
 
-	const [, kind = "", serviceId = ""] = /^service\/(maintenance|drain|deregister)\/(.*)$/s.exec(path) ?? [];
+	const [, kind = "", serviceId = ""] = /^service\/(maintenance|drain|weight|deregister)\/(.*)$/s.exec(path) ?? [];
 	if (kind === "")
 		throw new DiscoError(
 			"HTTP_NOT_FOUND",
-			`unsupported remote agent action ${JSON.stringify(path)}; use maintenance, service/maintenance/ID, service/drain/ID or service/deregister/ID`,
+			`unsupported remote agent action ${JSON.stringify(path)}; use maintenance, service/maintenance/ID, service/drain/ID, service/weight/ID or service/deregister/ID`,
 		);
 	if (serviceId === "") throw badRequest("Missing service ID");
 
 	if (kind === "maintenance") return { node, action: maintenanceAction(serviceId) };
 	if (kind === "deregister") return { node, action: { kind, serviceId, enable: false, reason: "" } };
+	if (kind === "weight") {
+		const weight = parseWeight(request.query.first("weight"));
+		if (weight === undefined) throw badRequest(`Invalid value for ?weight; expected a number from 1 to ${weightMax}`);
+		return { node, action: { kind, serviceId, enable: false, reason: "", weight } };
+	}
 	// Draining is maintenance mode with a reason that contains the deadline.
 	return { node, action: { kind: "maintenance", serviceId, enable: true, reason: drainReason(request, context) } };
 }

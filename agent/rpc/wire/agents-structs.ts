@@ -1,9 +1,9 @@
-import { bool, list, string, struct } from "../../../lib/msgpack/index.ts";
+import { bool, list, string, struct, u16 } from "../../../lib/msgpack/index.ts";
 
-// The RPC messages for actions (maintenance or deregistration) that one agent requests from another. The leader queues
+// The RPC messages for actions (such as maintenance) that one agent requests from another. The leader queues
 // the action, and the target agent fetches it and reports the outcome. These messages exist only in disco.
 
-const action = { Kind: string, ServiceID: string, Enable: bool, Reason: string };
+const action = { Kind: string, ServiceID: string, Enable: bool, Reason: string, Weight: u16 };
 
 export const agentActionRequest = struct({ Datacenter: string, Node: string, ...action, Token: string });
 export const takeActionsRequest = struct({ Datacenter: string, Node: string, Token: string });

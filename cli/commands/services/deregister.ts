@@ -2,6 +2,7 @@ import { isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { findInstanceByName } from "../../input/find-instance.ts";
 import { existingFiles } from "../../input/late-options.ts";
 import { unknownServiceError } from "../../output/unknown-service.ts";
 import { readDefinitions, requireFiles, tokenOptions } from "./files.ts";
@@ -16,7 +17,7 @@ export const servicesDeregister = simpleCommand({
 		"disco services deregister api.hcl",
 	],
 	flags: {
-		id: { kind: "string", usage: "ID of the service", placeholder: "id" },
+		id: { kind: "string", usage: "ID of the service, or ID@NODE", placeholder: "id" },
 		node: { kind: "string", usage: "Name of the service's node (default: the agent's own)", placeholder: "name" },
 		...clientFlags,
 	},
@@ -45,7 +46,10 @@ export const servicesDeregister = simpleCommand({
 				if (values.node !== undefined) await client.agents.deregisterService(values.node, id, options);
 				else {
 					await client.agent.deregisterService(id, options).catch(async (error: unknown) => {
-						throw isHttpStatus(error, 404) ? await unknownServiceError(client, id) : error;
+						if (!isHttpStatus(error, 404)) throw error;
+						if (values.id === undefined) throw await unknownServiceError(client, id);
+						const { node, service } = await findInstanceByName(client, id);
+						await client.agents.deregisterService(node, service.ID);
 					});
 				}
 				io.stdout(`Removed: ${id}\n`);

@@ -31,6 +31,7 @@ export interface Instance {
 	readonly State: (typeof stateLabels)[HealthState];
 	/** Set if the instance is `DOWN` only because its checks have no result yet. */
 	readonly Starting?: true;
+	readonly Weight: number;
 	readonly Tags: readonly string[];
 	/** The reasons why its checks fail, worst first. */
 	readonly Causes: readonly string[];
@@ -49,6 +50,7 @@ export function listInstances(entries: readonly ServiceEntry[]): readonly Instan
 			Port: Service.Port || 0,
 			State: stateLabels[instanceState(Checks)],
 			...(isStarting(Checks) ? { Starting: true as const } : {}),
+			Weight: Service.Weights?.Passing ?? 1,
 			Tags: Service.Tags ?? [],
 			Causes: failingChecks(Checks).map(describeFailure),
 		}))

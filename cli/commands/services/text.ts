@@ -75,22 +75,27 @@ export function formatServiceDetails(
 function formatInstances(instances: readonly Instance[], width: number): string {
 	if (instances.length === 0) return "";
 
-	const rows = instances.map(({ ID, State, Starting, Node, Address, Port, Tags }) => [
+	const weightColumn = (text: string) => (instances.some(({ Weight }) => Weight !== 1) ? [text] : []);
+	const rows = instances.map(({ ID, State, Starting, Node, Address, Port, Weight, Tags }) => [
 		ID,
 		Starting ? "starting" : State,
 		Node,
 		Port === 0 ? Address : hostPort(Address, Port),
+		...weightColumn(String(Weight)),
 		Tags.join(",") || "-",
 	]);
-	const [titles, ...lines] = clippedLines([["INSTANCE", "STATE", "NODE", "ADDRESS", "TAGS"], ...rows], {
-		width,
-		clips: [
-			{ title: "TAGS", min: 8, keeps: "beginning" },
-			{ title: "NODE", min: 12, keeps: "end" },
-			{ title: "INSTANCE", min: 20, keeps: "end" },
+	const [titles, ...lines] = clippedLines(
+		[["INSTANCE", "STATE", "NODE", "ADDRESS", ...weightColumn("WEIGHT"), "TAGS"], ...rows],
+		{
+			width,
+			clips: [
+				{ title: "TAGS", min: 8, keeps: "beginning" },
+				{ title: "NODE", min: 12, keeps: "end" },
+				{ title: "INSTANCE", min: 20, keeps: "end" },
 			{ title: "ADDRESS", min: 21, keeps: "end" },
-		],
-	});
+			],
+		},
+	);
 
 	const causes = instances.map(({ Causes }) =>
 		Causes.map((cause) => wrapText(oneLine(cause), { indent: "    ", width })).join(""),

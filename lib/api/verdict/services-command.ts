@@ -2,7 +2,7 @@ import { oneLine } from "../../text/index.ts";
 import { shellWord } from "../../text/shell.ts";
 
 /** The subcommands of `disco services`. A service with one of these names must be preceded by `--`. */
-export const reservedWords: readonly string[] = ["deregister", "help", "list", "register"];
+export const reservedWords: readonly string[] = ["deregister", "help", "list", "register", "weight"];
 
 /** Returns the command that lists a service's instances, even if its name looks like a flag or a subcommand. */
 export function servicesCommand(name: string): string {

@@ -21,11 +21,14 @@ import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { drainReason } from "../drain-reason.ts";
 import { registrationRules } from "./registration-rules.ts";
 
+/** The registrator names a container's port with about 70 characters. */
+const containerLengthMax = 256;
+
 /** `/v1/agent/service/...` registers, reads and removes the services of this agent. */
 export const agentServiceRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/service/register",
-		about: { PUT: { summary: "Register a service", query: ["replace-existing-checks"] } },
+		about: { PUT: { summary: "Register a service", query: ["replace-existing-checks", "container"] } },
 		methods: { PUT: { permission: "filtered", handle: register, body: serviceBody } },
 	},
 	{
@@ -111,6 +114,7 @@ function registerOne(
 		token: token || request.explicitToken,
 		// As observed in Consul, this parameter takes effect only if it has no value or is `true`.
 		replaceExistingChecks: ["", "true"].includes(request.query.first("replace-existing-checks") ?? "false"),
+		container: request.query.first("container")?.slice(0, containerLengthMax) || undefined,
 	});
 }
 

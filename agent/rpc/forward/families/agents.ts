@@ -63,13 +63,15 @@ interface ActionFields {
 	readonly ServiceID: string;
 	readonly Enable: boolean;
 	readonly Reason: string;
+	readonly Weight: number;
 }
 
-function actionToWire({ kind, serviceId, enable, reason }: AgentAction): ActionFields {
-	return { Kind: kind, ServiceID: serviceId, Enable: enable, Reason: reason };
+function actionToWire({ kind, serviceId, enable, reason, weight = 0 }: AgentAction): ActionFields {
+	return { Kind: kind, ServiceID: serviceId, Enable: enable, Reason: reason, Weight: weight };
 }
 
-function actionFromWire({ Kind, ServiceID, Enable, Reason }: ActionFields): AgentAction {
+function actionFromWire({ Kind, ServiceID, Enable, Reason, Weight }: ActionFields): AgentAction {
+	if (Kind === "weight") return { kind: Kind, serviceId: ServiceID, enable: false, reason: "", weight: Weight };
 	if (Kind !== "maintenance" && Kind !== "deregister")
 		throw new DiscoError(
 			"ACTION_UNKNOWN",
