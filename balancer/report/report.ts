@@ -4,13 +4,7 @@ import { containerKey } from "../../lib/catalog/container-instances.ts";
 import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { compareRoutes, routeAddressText, routeKeys } from "../../lib/routes/index.ts";
-import {
-	describeLeftOut,
-	endpointText,
-	type Server,
-	selectInstances,
-	takesRequests,
-} from "../../template/haproxy/index.ts";
+import { endpointText, type Server, selectInstances, takesRequests } from "../../template/haproxy/index.ts";
 import { isLocalName } from "../certificates/local-names.ts";
 import { optionsIn } from "../options/list.ts";
 import { serverSuffix } from "../proxy/backends.ts";
@@ -405,8 +399,7 @@ function instanceReport(
 
 	if (server === undefined) {
 		// The backend has left the instance out. If `selectInstances` accepts it, the only other reason is its protocol.
-		const [description] = selectInstances([instance]).leftOut;
-		const reason = description?.slice(describeLeftOut(instance, "").length);
+		const reason = selectInstances([instance]).leftOut[0]?.Reason;
 		return {
 			...base,
 			State: "invalid",

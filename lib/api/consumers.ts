@@ -8,7 +8,21 @@ import type { ToolChange } from "./trace.ts";
 export interface Use {
 	readonly Kind: "service" | "node" | "key" | "prefix";
 	readonly Name: string;
+	/** The tag by which a file selects a service's instances. */
+	readonly Tag?: string;
+	/** The statuses by which a file selects a service's instances, separated by commas. Default: `passing`. */
+	readonly Statuses?: string;
 }
+
+/** An instance that a file has read, but does not list. */
+export interface LeftOutInstance {
+	readonly Node: string;
+	readonly ID: string;
+	readonly Reason: string;
+}
+
+/** The most instances that are reported as left out of one file. */
+export const leftOutMax = 100;
 
 /** A program that depends on a service, node or key: an element of `/v1/disco/consumers`. */
 export interface Consumer {
@@ -52,6 +66,8 @@ export interface ToolFile {
 	/** The data that is still missing, each with the reason. */
 	readonly WaitsFor: readonly string[];
 	readonly Uses: readonly Use[];
+	/** Only disco-template sends this, and agents up to 0.9.0 do not pass it on. */
+	readonly LeftOut?: readonly LeftOutInstance[];
 	/** Time of the last change; empty if nothing was written yet. */
 	readonly ChangedAt: string;
 	/** The data that triggered the last change. */

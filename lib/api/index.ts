@@ -48,6 +48,8 @@ export {
 	type ComposeContainer,
 	type Consumer,
 	type KeptParts,
+	type LeftOutInstance,
+	leftOutMax,
 	type ReceivedAnnouncement,
 	type Tool,
 	type ToolFile,

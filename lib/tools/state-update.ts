@@ -56,7 +56,8 @@ export function keptSize(previous: ToolState, kept: KeptParts): number {
 		size += changeOverhead + Service.length + Instance.length + Target.length;
 
 	for (const position of new Set(kept.Uses))
-		for (const { Name } of previous.Files[position]?.Uses ?? []) size += useOverhead + Name.length;
+		for (const { Name, Tag = "", Statuses = "" } of previous.Files[position]?.Uses ?? [])
+			size += useOverhead + Name.length + Tag.length + Statuses.length;
 
 	return size;
 }
@@ -85,7 +86,9 @@ function findSharedChanges(previous: readonly ToolChange[], current: readonly To
 	return { start, count };
 }
 
+const useFields = ["Name", "Kind", "Tag", "Statuses"] as const;
+
 function areSameUses(a: readonly Use[], b: readonly Use[]): boolean {
 	if (a === b) return true;
-	return a.length === b.length && a.every(({ Kind, Name }, at) => Name === b[at]?.Name && Kind === b[at]?.Kind);
+	return a.length === b.length && a.every((use, at) => useFields.every((field) => use[field] === b[at]?.[field]));
 }

@@ -15,7 +15,7 @@ export {
 export { EmptyHold } from "./empty-hold.ts";
 export { findUnmanagedServers } from "./file-layout.ts";
 export { Haproxy, serversId } from "./haproxy.ts";
-export { describeLeftOut, selectInstances } from "./instances.ts";
+export { selectInstances } from "./instances.ts";
 export { readRegularFile } from "./loaded-mark.ts";
 export { commandRefusedError, mapText, RuntimeMap } from "./map.ts";
 export { parseServers } from "./parse-replies.ts";

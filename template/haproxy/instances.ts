@@ -1,3 +1,4 @@
+import type { LeftOutInstance } from "../../lib/api/index.ts";
 import { crc32 } from "../../lib/checksum/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceInstanceRecord } from "../dependencies/index.ts";
@@ -44,7 +45,7 @@ export const agentWeightFactor = 10;
 const labelLengthMax = 100;
 
 /**
- * Returns the instances that belong in a backend, and a message for each one that HAProxy cannot use.
+ * Returns the instances that belong in a backend, and the reason for each one that HAProxy cannot use.
  *
  * Passing and warning instances receive requests, with their weight for that state. Instances in maintenance are
  * drained. Critical instances are omitted. If a weight exceeds 256, all weights are scaled so that the largest is 256.
@@ -61,9 +62,9 @@ export function selectInstances(
 ): {
 	readonly instances: readonly Instance[];
 	readonly named: readonly Instance[];
-	readonly leftOut: readonly string[];
+	readonly leftOut: readonly LeftOutInstance[];
 } {
-	const leftOut: string[] = [];
+	const leftOut: LeftOutInstance[] = [];
 	const usable: UsableRecord[] = [];
 	for (const record of records) {
 		if (record.Status === "critical") continue;
@@ -71,7 +72,7 @@ export function selectInstances(
 		const address = parseIpAddress(record.Address);
 		const problem = findEndpointProblem(record, address !== undefined, allowsHostNames);
 		if (problem !== undefined) {
-			leftOut.push(describeLeftOut(record, problem));
+			leftOut.push({ Node: record.Node, ID: record.ID, Reason: problem });
 			continue;
 		}
 
@@ -101,8 +102,8 @@ function findEndpointProblem({ Address, Port }: InstanceRecord, isIp: boolean, a
 	return "problem" in connection ? connection.problem : undefined;
 }
 
-export function describeLeftOut({ Node, ID }: Pick<InstanceRecord, "Node" | "ID">, reason: string): string {
-	return `service ${JSON.stringify(ID)} on node ${JSON.stringify(Node)} is left out: ${reason}`;
+export function describeLeftOut({ Node, ID, Reason }: LeftOutInstance): string {
+	return `service ${JSON.stringify(ID)} on node ${JSON.stringify(Node)} is left out: ${Reason}`;
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { LeftOutInstance } from "../../lib/api/index.ts";
 import {
 	type DefaultProtection,
 	defaultProtectionDependency,
@@ -5,12 +6,11 @@ import {
 } from "../dependencies/index.ts";
 import { mayServe } from "../functions/index.ts";
 import { type FollowSettings, follow } from "./catalog.ts";
-import { describeLeftOut } from "./instances.ts";
 
-/** The instances that a backend may serve, and a message for each of the others. */
+/** The instances that a backend may serve, and the reason for each of the others. */
 export interface AllowedInstances {
 	readonly records: readonly ServiceInstanceRecord[];
-	readonly leftOut: readonly string[];
+	readonly leftOut: readonly LeftOutInstance[];
 }
 
 /**
@@ -38,9 +38,9 @@ export class ProtectionFilter {
 			return this.#defaultProtection;
 		};
 
-		const leftOut: string[] = [];
+		const leftOut: LeftOutInstance[] = [];
 		const records = all.filter((record) =>
-			mayServe(record, readDefault, (reason) => leftOut.push(describeLeftOut(record, reason))),
+			mayServe(record, readDefault, (Reason) => leftOut.push({ Node: record.Node, ID: record.ID, Reason })),
 		);
 		return isUnknown ? undefined : { records, leftOut };
 	}

@@ -8,8 +8,8 @@ it.each([
 	["kv.list", undefined],
 	["kv.block(app@dc2)", undefined],
 	["health.service(web|passing)", { Kind: "service", Name: "web" }],
-	["health.service(v2.web~_agent|any)", { Kind: "service", Name: "web" }],
-	['health.service("shop.api"|passing,warning)', { Kind: "service", Name: "shop.api" }],
+	["health.service(v2.web~_agent|any)", { Kind: "service", Name: "web", Tag: "v2", Statuses: "any" }],
+	['health.service("shop.api"|passing,warning)', { Kind: "service", Name: "shop.api", Statuses: "passing,warning" }],
 	["health.service(web@dc2|passing)", undefined],
 	["file(/etc/a)", undefined],
 ])("knows what %s reads", (id, use) => expect(parseDependencyUse(id)).toEqual(use));

@@ -36,7 +36,8 @@ test.for(["haproxy", "nginx"])("%s gives a canary its share", { timeout: 120_000
 		const isNear = Math.abs((100 * countOf("canary")) / count - percent) <= (percent === 0 ? 0 : 2);
 		return isNear && countOf("stable") + countOf("canary") === count;
 	}
-	const reaches = (percent: number) => whileRunning([registrator, template], `a share of ${percent} %`, () => hasShare(percent));
+	const reaches = (percent: number) =>
+		whileRunning([registrator, template], `a share of ${percent} %`, () => hasShare(percent));
 	const instances = async () => (await agent.client.catalog.service("api")).value;
 
 	async function restartCanary() {
@@ -60,6 +61,16 @@ test.for(["haproxy", "nginx"])("%s gives a canary its share", { timeout: 120_000
 	expect(await disco("maint", "-enable", "-service", `canary@${NodeName}`)).toMatchObject({ exitCode: 0 });
 	await restartCanary();
 	await reaches(0);
+
+	await agent.client.agent.registerService({ ID: "portless", Name: "api" });
+	await eventually("the files of each instance", async () => {
+		expect((await disco("services", "api")).stdout.replaceAll(/\s+/g, " ")).toMatch(
+			new RegExp(
+				`:canary:80 .* left out of ${site.file} .* only passing and warning.* portless .* left out of ${site.file} .*port.*:stable:80 .* used by ${site.file}`,
+			),
+		);
+		return true;
+	});
 
 	docker.remove("canary");
 	docker.start("canary", canary.port);

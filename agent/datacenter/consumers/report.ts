@@ -9,13 +9,13 @@ import type {
 	TraceStepName,
 	Use,
 } from "../../../lib/api/index.ts";
+import { leftOutMax } from "../../../lib/api/index.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import {
 	anything,
 	bodyLimits,
 	boolean,
-	type Decoded,
 	decodeBody,
 	integer,
 	listOf,
@@ -75,7 +75,7 @@ const diffMax = 16_000;
 /** The maximum number of problems per tool. The rest are dropped. */
 const problemsMax = 20;
 
-const useBody = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
+const useBody = objectOf({ Kind: text, Name: text, Tag: text, Statuses: text }, { ignoreUnknown: true });
 
 const instanceBody = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
 const problemBody = objectOf(
@@ -90,6 +90,7 @@ const fileBody = objectOf(
 		State: text,
 		WaitsFor: listOf(text),
 		Uses: listOf(useBody),
+		LeftOut: listOf(objectOf({ Node: text, ID: text, Reason: text }, { ignoreUnknown: true })),
 		ChangedAt: text,
 		Cause: text,
 		Error: text,
@@ -255,6 +256,13 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 			State: toFileState(each.State),
 			WaitsFor: (each.WaitsFor ?? []).map(truncateText),
 			Uses: (each.Uses ?? []).map(toUse),
+			...(each.LeftOut && {
+				LeftOut: each.LeftOut.slice(0, leftOutMax).map(({ Node, ID, Reason }) => ({
+					Node: truncateText(Node),
+					ID: truncateText(ID),
+					Reason: truncateText(Reason),
+				})),
+			}),
 			ChangedAt: truncateText(each.ChangedAt),
 			Cause: truncateText(each.Cause),
 			Error: truncateText(each.Error),
@@ -375,8 +383,13 @@ export function truncateText(value: string | undefined): string {
 	return ` ${(value ?? "").slice(0, textMax)}`.slice(1);
 }
 
-function toUse(input: Decoded<{ Kind: typeof text; Name: typeof text }> | undefined): Use {
-	return { Kind: kinds.find((kind) => kind === input?.Kind) ?? "key", Name: truncateText(input?.Name) };
+function toUse(input: ReturnType<typeof useBody> | undefined): Use {
+	return {
+		Kind: kinds.find((kind) => kind === input?.Kind) ?? "key",
+		Name: truncateText(input?.Name),
+		...(input?.Tag && { Tag: truncateText(input.Tag) }),
+		...(input?.Statuses && { Statuses: truncateText(input.Statuses) }),
+	};
 }
 
 function toFileState(input: string | undefined): Announcement["Files"][number]["State"] {

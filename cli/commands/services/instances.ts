@@ -5,10 +5,12 @@ import {
 	type ServiceEntry,
 	severity,
 	stateOfCheck,
+	type Tool,
 	worstOf,
 } from "../../../lib/api/index.ts";
 import { extractCause, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
 import { awaitsFirstResult } from "../../../lib/catalog/first-result.ts";
+import { type FileUse, findFileUses } from "./file-uses.ts";
 
 /**
  * The label that is printed for each instance state, from worst to best. `none` means that the instance has no checks
@@ -35,10 +37,11 @@ export interface Instance {
 	readonly Tags: readonly string[];
 	/** The reasons why its checks fail, worst first. */
 	readonly Causes: readonly string[];
+	readonly Files: readonly FileUse[];
 }
 
 /** Returns the instances, worst first. */
-export function listInstances(entries: readonly ServiceEntry[]): readonly Instance[] {
+export function listInstances(entries: readonly ServiceEntry[], tools: readonly Tool[] = []): readonly Instance[] {
 	const order: readonly string[] = Object.values(stateLabels);
 
 	return entries
@@ -53,6 +56,7 @@ export function listInstances(entries: readonly ServiceEntry[]): readonly Instan
 			Weight: Service.Weights?.Passing ?? 1,
 			Tags: Service.Tags ?? [],
 			Causes: failingChecks(Checks).map(describeFailure),
+			Files: findFileUses(tools, { Node, Service, Checks }),
 		}))
 		.sort(
 			(a, b) => order.indexOf(a.State) - order.indexOf(b.State) || (`${a.ID} ${a.Node}` < `${b.ID} ${b.Node}` ? -1 : 1),

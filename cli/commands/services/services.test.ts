@@ -8,7 +8,11 @@ import { formatServiceDetails, formatServiceList } from "./text.ts";
 
 function entry(ID: string, Status?: string, Output = "", Tags = ["prod"]): ServiceEntry {
 	const Checks = Status === undefined ? [] : [{ CheckID: "c", ServiceID: ID, Status, Output, Notes: "", Name: "" }];
-	return { Node: { Node: "n1", Address: "10.0.0.1" }, Service: { ID, Address: "", Port: 80, Tags }, Checks } as never;
+	return {
+		Node: { Node: "n1", Address: "10.0.0.1" },
+		Service: { ID, Service: "api", Address: "", Port: 80, Tags },
+		Checks,
+	} as never;
 }
 
 const lost = [
@@ -110,4 +114,39 @@ it.each([
 	[{ "check-tcp": "1", "check-interval": 0 }, "greater than 0"],
 ])("refuses %j", async (values, message) => {
 	await expect(check(values)).rejects.toThrow(message);
+});
+
+it("says which files use each instance, or why they leave it out", () => {
+	const file = (Destination: string, use: object, fields: object = {}) => ({
+		...{ Destination, State: "rendered", Uses: [{ Kind: "service", Name: "API", ...use }], LeftOut: [] },
+		...fields,
+	});
+	const Files = [
+		file("a.cfg", {}),
+		file("any.cfg", { Statuses: "any" }),
+		file("tag.cfg", { Tag: "v2" }),
+		file("strict.cfg", {}, { LeftOut: [{ Node: "n1", ID: "api-1", Reason: "its port is 0" }] }),
+		file("behind.cfg", {}, { State: "failed" }),
+		file("other.cfg", { Name: "web" }),
+	];
+	const tools = [
+		{ Host: "m1", Files },
+		{ Host: "balancer", Files, Routes: [] },
+	] as never;
+	const entries = [entry("api-1", "passing"), entry("api-3", "critical", "refused")];
+	const [service] = buildServiceRows([summarizeService("api", entries)], []).map((row) => ({ ...row, routes: [] }));
+
+	const instances = listInstances(entries, tools);
+	expect(formatServiceDetails(service as never, { instances, lost: [], width: 100, nowMs: 0 })).toContain(`
+api-3     DOWN     n1    10.0.0.1:80  prod
+    refused (check c)
+    left out of a.cfg on m1, strict.cfg on m1: the file takes only passing instances
+    used by any.cfg on m1
+    left out of tag.cfg on m1: it lacks the tag v2
+    perhaps used by behind.cfg on m1: the file is not up to date
+api-1     healthy  n1    10.0.0.1:80  prod
+    used by a.cfg on m1, any.cfg on m1
+    left out of tag.cfg on m1: it lacks the tag v2
+    left out of strict.cfg on m1: its port is 0
+`);
 });

@@ -1,5 +1,5 @@
 import { type Client, isHttpStatus, type ReadOptions } from "../../../client/index.ts";
-import type { LostServer } from "../../../lib/api/index.ts";
+import type { LostServer, Tool } from "../../../lib/api/index.ts";
 import {
 	buildServiceRows,
 	hasInstanceCounts,
@@ -83,7 +83,7 @@ export function showServices(
 
 		if (filteredByAcls) warn(hiddenWarning);
 		const service = context.withRoutes(row);
-		const instances = listInstances(entries);
+		const instances = listInstances(entries, context.tools);
 
 		if (json) io.stdout(jsonText({ ...serviceToJson(service), Instances: instances }));
 		else io.stdout(formatServiceDetails(service, { instances, lost, width, nowMs: Date.now() }));
@@ -133,6 +133,7 @@ async function readContext(
 	warn: (text: string) => void,
 ): Promise<{
 	readonly lost: readonly LostServer[];
+	readonly tools: readonly Tool[];
 	readonly withRoutes: (row: ServiceRow) => RoutedService;
 }> {
 	const warnAndSkip = (subject: string) => (error: unknown) => {
@@ -158,6 +159,7 @@ async function readContext(
 
 	return {
 		lost,
+		tools,
 		withRoutes: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
 	};
 }

@@ -1,9 +1,11 @@
 import type { LostServer } from "../../../lib/api/index.ts";
 import { formatServingCount, type ServiceRow } from "../../../lib/api/verdict/service-rows.ts";
+import { groupBy } from "../../../lib/collections/group-by.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { clippedLines, oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
 import { formatLostServer } from "../status/lost-text.ts";
+import type { FileUse } from "./file-uses.ts";
 import type { Instance } from "./instances.ts";
 
 /** A service with the addresses of its routes. */
@@ -71,7 +73,7 @@ export function formatServiceDetails(
 	return blocks.filter((block) => block !== "").join("\n");
 }
 
-/** Formats one line per instance. Its causes go on the lines below, so that they are never truncated. */
+/** Formats one line per instance. Its causes and files go on the lines below, so that they are never truncated. */
 function formatInstances(instances: readonly Instance[], width: number): string {
 	if (instances.length === 0) return "";
 
@@ -92,13 +94,24 @@ function formatInstances(instances: readonly Instance[], width: number): string 
 				{ title: "TAGS", min: 8, keeps: "beginning" },
 				{ title: "NODE", min: 12, keeps: "end" },
 				{ title: "INSTANCE", min: 20, keeps: "end" },
-			{ title: "ADDRESS", min: 21, keeps: "end" },
+				{ title: "ADDRESS", min: 21, keeps: "end" },
 			],
 		},
 	);
 
-	const causes = instances.map(({ Causes }) =>
-		Causes.map((cause) => wrapText(oneLine(cause), { indent: "    ", width })).join(""),
+	const causes = instances.map(({ Causes, Files }) =>
+		[...Causes, ...describeFiles(Files)].map((cause) => wrapText(oneLine(cause), { indent: "    ", width })).join(""),
 	);
 	return `${titles}${lines.map((line, at) => `${line}${causes[at]}`).join("")}`;
+}
+
+/** Returns one line for the files that use an instance, and one for each reason of the other files. */
+function describeFiles(files: readonly FileUse[]): readonly string[] {
+	const openings = { used: "used by", "left out": "left out of", unknown: "perhaps used by" };
+
+	return [...groupBy(files, ({ State, Reason }) => `${State} ${Reason}`).values()].map((group) => {
+		const { State, Reason } = group[0] as FileUse;
+		const names = group.map(({ Destination, Host }) => `${Destination} on ${Host}`).join(", ");
+		return `${openings[State]} ${names}${Reason && `: ${Reason}`}`;
+	});
 }

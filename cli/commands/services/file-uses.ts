@@ -1,0 +1,67 @@
+import {
+	leftOutMax,
+	type ServiceEntry,
+	stateOfCheck,
+	type Tool,
+	type ToolFile,
+	type Use,
+	worstOf,
+} from "../../../lib/api/index.ts";
+
+/** A file of disco-template that reads an instance's service. */
+export interface FileUse {
+	readonly Destination: string;
+	readonly Host: string;
+	readonly State: "used" | "left out" | "unknown";
+	/** Empty if the file uses the instance. */
+	readonly Reason: string;
+}
+
+/** Says of each file that reads the instance's service whether it uses the instance. */
+export function findFileUses(tools: readonly Tool[], entry: ServiceEntry): readonly FileUse[] {
+	const name = entry.Service.Service.toLowerCase();
+
+	// A balancer has routes, which `disco routes` explains.
+	return tools
+		.filter(({ Routes }) => Routes === undefined)
+		.flatMap(({ Host, Files }) =>
+			Files.flatMap((file) => {
+				const uses = file.Uses.filter(({ Kind, Name }) => Kind === "service" && Name.toLowerCase() === name);
+				const isRelevant = uses.length > 0 && file.Destination !== "";
+				return isRelevant ? { Destination: file.Destination, Host, ...judge(file, uses, entry) } : [];
+			}),
+		);
+}
+
+function judge(
+	{ State, LeftOut }: ToolFile,
+	uses: readonly Use[],
+	entry: ServiceEntry,
+): Pick<FileUse, "State" | "Reason"> {
+	if (State !== "rendered") return { State: "unknown", Reason: "the file is not up to date" };
+	if (LeftOut === undefined) return { State: "unknown", Reason: "its tool does not report its instances" };
+
+	const mismatches = uses.map((use) => findMismatch(use, entry));
+	const refusal = LeftOut.find(({ Node, ID }) => Node === entry.Node.Node && ID === entry.Service.ID)?.Reason;
+	const reason = mismatches.includes(undefined) ? refusal : mismatches[0];
+	if (reason !== undefined) return { State: "left out", Reason: reason };
+
+	const isComplete = LeftOut.length < leftOutMax;
+	return isComplete
+		? { State: "used", Reason: "" }
+		: { State: "unknown", Reason: "the file leaves out many instances" };
+}
+
+/** Returns why a query does not return the instance, or undefined if it does. */
+function findMismatch({ Tag, Statuses = "passing" }: Use, { Service, Checks }: ServiceEntry): string | undefined {
+	const hasTag = Tag === undefined || Service.Tags?.some((tag) => tag.toLowerCase() === Tag.toLowerCase());
+	if (!hasTag) return `it lacks the tag ${Tag}`;
+
+	const accepted = Statuses.split(",");
+	const status = worstOf(
+		Checks.map(({ CheckID, Status }) => stateOfCheck(CheckID, Status)),
+		/* hasCheck */ true,
+	);
+	const isAccepted = accepted.includes("any") || accepted.includes(status);
+	return isAccepted ? undefined : `the file takes only ${accepted.join(" and ")} instances`;
+}
