@@ -59,7 +59,7 @@ export class RestartCoordinator {
 	#readinessCheck: Promise<void> = Promise.resolve();
 	/** Ends the work outside of a turn: the report of the first start, or the wait for another process. */
 	#background = new AbortController();
-	/** Whether the last restart of this process has failed. */
+	/** Whether the last restart of this process has failed, or may have before this process started. */
 	#hasFailed = false;
 	/** The version that this process has held back, and since when. */
 	#held: { readonly version: string; readonly sinceMs: number } | undefined;
@@ -97,6 +97,8 @@ export class RestartCoordinator {
 		};
 		if (held === undefined) return { ...uncoordinatedTurn, end };
 
+		// A process that has applied nothing yet may be one that has failed, and was started again.
+		this.#hasFailed ||= served === undefined;
 		// A process that has failed did not serve with its previous version.
 		const working = this.#hasFailed ? undefined : served;
 		let standing: Standing | undefined;
@@ -138,14 +140,17 @@ export class RestartCoordinator {
 	 * Records whether a first start becomes ready, if the rollout is halted. This is how a failed process that its
 	 * restart policy starts again tries a new version for the others.
 	 */
-	reportFirstStart(config: Config, version: string, child: Child): void {
+	reportFirstStart(config: Config, version: string, child: Child | undefined): void {
 		// Variables from the cache or the defaults have no version.
-		if (config.rolling?.ready === undefined || version === "") return;
+		if (config.rolling === undefined || version === "") return;
 
 		this.#readinessCheck = this.#runInBackground(config, async (connection, signal) => {
 			const standing = await this.#judge(connection, version);
 			if (standing === undefined || standing === "open" || signal.aborted) return;
-			await this.#checkReadiness(connection, { version, working: undefined, endsHalt: true }, child, signal);
+
+			// Without a probe, only the next change can show that this process works.
+			if (connection.rolling.ready === undefined) this.#hasFailed = true;
+			else await this.#checkReadiness(connection, { version, working: undefined, endsHalt: true }, child, signal);
 		});
 	}
 

@@ -183,8 +183,10 @@ class ChildRunner implements Runner {
 		if (fileState === "current") return this.#begin();
 
 		// Like the first start of a child, the first write of the file does not wait for the lock.
-		if (fileState === "missing") await this.#runChangeCommand(config.onChange.command, next);
-		else await this.#applyChange(undefined);
+		if (fileState === "missing") {
+			await this.#runChangeCommand(config.onChange.command, next);
+			if (!config.once) this.#restarts.reportFirstStart(config, this.#variables.last?.version ?? "", undefined);
+		} else await this.#applyChange(undefined);
 
 		if (config.once) this.#finish(this.#variables.last === undefined ? exitCode.runner : 0);
 		return true;

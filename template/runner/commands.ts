@@ -275,13 +275,16 @@ export class TemplateCommands {
 	}
 
 	/**
-	 * Returns whether the failure has certainly outlasted the rollback, so that the new file was not its cause. `verify`
-	 * can tell that only of servers, because a program may need time to recover from any other bad file.
+	 * Returns whether the failure has certainly outlasted the rollback, so that the new file was not its cause. That
+	 * is known only of instances, because any other bad file may have stopped the program, which then fails with both.
 	 */
 	async #failsWithOldFile({ state, cause }: Rollback, oldFilesError: DiscoError | undefined): Promise<boolean> {
 		const { verify } = state.spec;
 		if (this.#options.isStopping() || oldFilesError?.code === "DESTINATION_UNWRITABLE") return false;
-		if (cause === "command") return oldFilesError !== undefined && classifyCommandError(oldFilesError) === "failed";
+		if (cause === "command")
+			return (
+				state.hasOnlyNewInstances && oldFilesError !== undefined && classifyCommandError(oldFilesError) === "failed"
+			);
 		if (!state.hasOnlyServers || verify === undefined) return false;
 
 		return (oldFilesError ?? (await this.#runAndNotify(() => this.#runOnceStarted(verify)))) !== undefined;

@@ -6,6 +6,8 @@ import { createRunner } from "./runner.ts";
 import type { Lookup } from "./template.ts";
 import type { Finding, RunnerEnd, RunnerSettings, RunnerTemplate } from "./types.ts";
 
+const instances = "health.service(api|passing)";
+
 function dependency(id: string): Dependency {
 	return { id, fetch: () => Promise.reject(new Error("the tests bring the data")) };
 }
@@ -692,10 +694,10 @@ describe("retries of commands", () => {
 describe("rollbacks", () => {
 	type Step = "command" | "verify";
 
-	/** Starts templates with one command, whose files contain the key `a`. `fails` decides about each step. */
+	/** Starts templates with one command, whose files contain the data of `id`. `fails` decides about each step. */
 	async function prepare(
 		fails: (step: Step, texts: string) => boolean,
-		{ hasOnlyServers = false, names = ["t"] } = {},
+		{ hasOnlyServers = false, names = ["t"], id = instances } = {},
 	) {
 		const { template, start, clock, files, log } = world();
 		const texts = () => [...files.values()].join();
@@ -709,7 +711,7 @@ describe("rollbacks", () => {
 
 		const templates = names.map((name) => {
 			let previous = "";
-			return template(name, (key) => key("a").trim(), {
+			return template(name, (key) => key(id).trim(), {
 				commandKey: "reload",
 				runCommand: step("command"),
 				verify: step("verify"),
@@ -726,9 +728,9 @@ describe("rollbacks", () => {
 		});
 		const { runner, give } = start(templates);
 		await settle();
-		await give(["a", "old"]);
+		await give([id, "old"]);
 		log.length = 0;
-		await give(["a", "new"]);
+		await give([id, "new"]);
 
 		return {
 			give,
@@ -750,6 +752,11 @@ describe("rollbacks", () => {
 		expect(await elapse(100)).toEqual(["new", "rendered", 1]);
 	});
 
+	it("keep the old file after a change of a key, which may have stopped the program", async () => {
+		const { elapse } = await prepare((step) => step === "command", { id: "kv.block(port)" });
+		expect(await elapse(3_600)).toEqual(["old", "failed", 0]);
+	});
+
 	it("leave the new file when the attempts end", async () => {
 		const { elapse, loads } = await prepare((step) => step === "command");
 		expect(await elapse(3_600)).toEqual(["new", "failed", 0]);
@@ -759,7 +766,7 @@ describe("rollbacks", () => {
 	it("still undo a bad file that came while the command was broken, also after unrelated data", async () => {
 		let isBroken = true;
 		const { elapse, give } = await prepare((step, texts) => step === "command" && (isBroken || texts === "new"));
-		await give(["a", "new "]);
+		await give([instances, "new "]);
 
 		isBroken = false;
 		expect(await elapse(3_600)).toEqual(["old", "failed", 0]);

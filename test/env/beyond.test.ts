@@ -1,4 +1,13 @@
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+	chmodSync,
+	existsSync,
+	mkdtempSync,
+	readdirSync,
+	readFileSync,
+	rmSync,
+	statSync,
+	writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
@@ -360,6 +369,31 @@ describe("functions that only disco-env has", () => {
 		await agent.client.kv.put("app/HEALTH", "200");
 		await seen("start", 3 + 2 + 2);
 		expect(events().slice(before)).toMatchObject([{ what: "end" }, { A: "2" }, { what: "end" }, { A: "2" }]);
+	});
+
+	test("rolling: after a command has failed, a restart of disco-env lets the next change through", async () => {
+		const broken = join(dir, "broken");
+		const files = [join(dir, "first.env"), join(dir, "second.env")];
+		const options = ["-restart-lock", "svc/app", "-command-retry=false", "-on-change", `exec=test ! -e ${broken}`];
+		const startAll = () => files.map((file) => start(["-prefix", "app", "-file", file, ...options]));
+		const have = (text: string) => eventually(text, () => files.every((file) => readFileSync(file, "utf8") === text));
+		const countOf = (fleet: readonly Background[], text: string) =>
+			fleet.filter((one) => one.output().includes(text)).length;
+
+		await agent.client.kv.put("app/A", "1");
+		const first = startAll();
+		await have("A=1\n");
+		await eventually("the commands", () => !readdirSync(dir).some((name) => /(first|second).*pending/.test(name)));
+		writeFileSync(broken, "");
+		await agent.client.kv.put("app/A", "2");
+		await eventually("the halt", () => countOf(first, "not restarted because") === 1);
+
+		rmSync(broken);
+		await Promise.all(first.map((one) => one.stop()));
+		const second = startAll();
+		await eventually("the halt", () => countOf(second, "not restarted because") === 2);
+		await agent.client.kv.put("app/B", "1");
+		await have("A=2\nB=1\n");
 	});
 
 	test("rolling: programs restart one after the other, and the first failure stops the others", async () => {

@@ -402,13 +402,13 @@ test("a file that is put back lacks an instance that has left during verify, als
 });
 
 test("a file stays if the command fails with the old one too, so that HAProxy starts from it", async () => {
-	const site = await prepare(call("api"));
+	const site = await prepare(`{{ if service "spare" }}${call("web")}{{ else }}${call("api")}{{ end }}`);
 	site.edit("tool.hcl", () => templateBlock(`command = "test ! -e broken && reload" on_fail = "rollback"`));
-	site.start(["-config", "tool.hcl", "-watch-templates", "-command-retry=false"]);
+	site.start(["-config", "tool.hcl", "-command-retry=false"]);
 	await site.isReady(true);
 
 	site.edit("broken", () => "yes");
-	site.save(call("web"));
+	await site.addInstance("s", { service: "spare" });
 	await site.logs("will not run again");
 	await site.fileLists(["w"]);
 	await site.serves(["a"]);

@@ -200,9 +200,22 @@ test("the script moves a port to all addresses and back, and keeps serving if an
 		for address in 127.0.0.1 0.0.0.0 127.0.0.1; do listen $address:8080; answers 192.0.2.1; done
 		node -e 'net.createServer().listen(8080, "192.0.2.1", () => fs.writeFileSync("taken", ""))' &
 		until [ -e taken ]; do sleep 0.1; done
-		listen 0.0.0.0:8080; answers 127.0.0.1`;
+		listen 0.0.0.0:8080; answers 127.0.0.1
+		workers() { pgrep -P "$(cat nginx.pid)" -f 'worker process$'; }
+		before=$(workers); listen "127.0.0.1:8080; listen 192.0.2.1:8080"; [ "$before" != "$(workers)" ] || echo undisturbed`;
 
 	const [command = "", ...words] = isolated("sh", "-c", script).command;
 	const { stdout } = await outcome(command, words, { cwd: site.path(""), timeoutMs: 100_000 });
-	expect(stdout.trim().split("\n"), site.read("errors")).toEqual(["0", "000", "0", "200", "0", "000", "1", "200"]);
+	expect(stdout.trim().split("\n"), site.read("errors")).toEqual([
+		"0",
+		"000",
+		"0",
+		"200",
+		"0",
+		"000",
+		"1",
+		"200",
+		"1",
+		"undisturbed",
+	]);
 }, 120_000);
