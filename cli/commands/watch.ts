@@ -53,8 +53,9 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 			}
 
 			const readUnchecked = (options: ReadOptions) => readWatched(client, definition, options);
+			// A watch of all events waits for those that the token may see.
 			const readOnce = (options: ReadOptions) =>
-				list === undefined
+				list === undefined || (definition.type === "event" && definition.name === "")
 					? readUnchecked(options)
 					: hidden.checkedRead("watch", list.requirements, options, readUnchecked, list.firstEntryName);
 

@@ -26,7 +26,7 @@ import { resolveJoinAddress } from "./join-address.ts";
 import { openKeyring } from "./keyring-file.ts";
 
 const firstServerAdvice =
-	"a first server with -bootstrap accepts other machines only if it is started with -bind=ADDRESS";
+	"a server that bootstraps alone accepts other machines only if it is started with -bind=ADDRESS";
 
 /** Size of a new gossip key. */
 const keyBytes = 32;
