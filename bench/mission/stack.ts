@@ -15,6 +15,14 @@ const otherInstances = 1_000;
 
 /** The functions that only disco-template has, and what replaces them for consul-template. */
 const replacements = [
+	[
+		"{{- nginxServers .Name }}",
+		`{{- range service .Name "passing,warning" }}
+		server {{ .Address }}:{{ .Port }} max_fails=0;
+{{- else }}
+		server 127.0.0.1:1 down;
+{{- end }}`,
+	],
 	["server {{ .SafeName }} {{ .HostPort }}", "server {{ .ID }} {{ .Address }}:{{ .Port }}"],
 	[".HostPort", 'print .Address ":" .Port'],
 	[/ \| (entriesFor|quoteFor) "\w+"/g, ""],

@@ -71,7 +71,7 @@ const readFunctionNames: ReadonlySet<string> = new Set([
 
 /** Returns whether the function's result depends only on its arguments and on the data from `FunctionContext.data`. */
 export function isReadFunction(name: string): boolean {
-	return readFunctionNames.has(name) || name === "haproxyServers";
+	return readFunctionNames.has(name) || name === "haproxyServers" || name === "nginxServers";
 }
 
 /** Matches arguments that are unambiguous in consul-template's syntax, because the name has no dots. */

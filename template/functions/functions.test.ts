@@ -259,6 +259,60 @@ describe("API functions", () => {
 		expect((await ids("prometheus")).text).toBe("plain public admin ");
 	});
 
+	describe("nginxServers", () => {
+		const instance = (Port: number, more = {}) => ({ ID: `i${Port}`, Address: "10.0.0.1", Port, ...more });
+		const weighted = (Port: number, Status: string, Passing: number, Warning: number) =>
+			instance(Port, { Status, Weights: { Passing, Warning } });
+
+		it("prints each usable instance with the weight of its state, and marks containers", async () => {
+			const { text, warnings } = await render('upstream api { {{ nginxServers "api" }} }', {
+				"health.service(api|passing,warning)": [
+					weighted(1, "passing", 1, 5),
+					weighted(2, "passing", 9, 1),
+					weighted(3, "warning", 9, 2),
+					weighted(4, "warning", 9, 0),
+					weighted(5, "passing", 0, 1),
+					instance(0),
+					instance(6, { ServiceMeta: { route: "admin.example.com", route_auth: "team" } }),
+					instance(7, { Address: "fd00::1", ServiceMeta: { disco_container: "m1:api" } }),
+				],
+			});
+
+			expect(text.split("\n")).toEqual([
+				"upstream api { ",
+				"\t\tserver 10.0.0.1:1 max_fails=0;",
+				"\t\tserver 10.0.0.1:2 max_fails=0 weight=9;",
+				"\t\tserver 10.0.0.1:3 max_fails=0 weight=2;",
+				"\t\tserver 10.0.0.1:4 max_fails=0 down;",
+				"\t\tserver 10.0.0.1:5 max_fails=0 down;",
+				"\t\tserver [fd00::1]:7 max_fails=0; # disco: container",
+				" }",
+			]);
+			expect(warnings).toEqual([expect.stringContaining("port 0"), expect.stringContaining("requires protection")]);
+		});
+
+		it("prints a placeholder without an instance, and serves no unhealthy one with any filter", async () => {
+			const unhealthy = [instance(1, { Status: "critical" }), instance(2, { Status: "maintenance" })];
+			const { text } = await render('{{ nginxServers "api|any" }}', { "health.service(api|any)": unhealthy });
+			expect(text).toBe("\n\t\tserver 127.0.0.1:1 down;\n");
+		});
+
+		it.each([
+			["api", ["health.service(api|passing,warning)"]],
+			["v2.api@dc2", ["health.service(v2.api@dc2|passing,warning)"]],
+			["api|passing", ["health.service(api|passing)"]],
+			["", []],
+		])("reads %j", async (argument, expected) => {
+			expect((await render(`{{ nginxServers "${argument}" }}`)).missing).toEqual(expected);
+		});
+
+		it.each(["v2.api", "a|b", "a@b", "a~b", "bad name"])("takes the listed name %j literally", async (Name) => {
+			const data = { "catalog.services": [{ Name }] };
+			const { missing } = await render("{{ range services }}{{ nginxServers .Name }}{{ end }}", data);
+			expect(missing).toEqual([`health.service(${JSON.stringify(Name)}|passing,warning)`]);
+		});
+	});
+
 	it("treat missing maps like Go's nil maps", async () => {
 		const lists = { "health.service(api|passing)": [{ ID: "a", Checks: [{ Status: "passing", CheckID: "c" }] }] };
 		const each = async (text: string) => (await render(`{{ range service "api" }}${text}{{ end }}`, lists)).text;

@@ -13,6 +13,7 @@ import { loopFunctions } from "./loop.ts";
 import { mathFunctions } from "./math.ts";
 import { nestedTemplateFunctions } from "./nested-template.ts";
 import { nestingFunctions } from "./nesting.ts";
+import { nginxFunctions } from "./nginx.ts";
 import { parseFunctions } from "./parse.ts";
 import { pluginFunctions } from "./plugin.ts";
 import { loadRegex, regexFunctions } from "./regex.ts";
@@ -53,6 +54,7 @@ const familyFactories: readonly ((context: FunctionContext) => FunctionFamily)[]
 	fileFunctions,
 	haproxyFunctions,
 	nestedTemplateFunctions,
+	nginxFunctions,
 	pluginFunctions,
 	routeFunctions,
 	scratchFunctions,

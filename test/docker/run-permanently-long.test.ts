@@ -67,9 +67,9 @@ async function swapAddresses(restart: () => Promise<unknown>): Promise<void> {
 }
 
 /** Asserts that the proxy's port is closed, and that its first success comes from the right container. */
-async function expectWaitForAgent(request = ask): Promise<void> {
-	await expect(machine.run(request)).rejects.toThrow(refused);
-	expect(await machine.run(`docker start disco; until ${request}; do sleep 0.05; done`)).toContain(api);
+async function expectWaitForAgent(): Promise<void> {
+	await expect(machine.run(ask)).rejects.toThrow(refused);
+	expect(await machine.run(`docker start disco; until ${ask}; do sleep 0.05; done`)).toContain(api);
 }
 
 /** Asserts that only this user has a process that listens on the port, and that the port is on loopback. */
@@ -274,30 +274,10 @@ describe.each(proxies)("$proxy with Compose", ({ proxy, imageUser }) => {
 });
 
 describe("with the distribution's units", () => {
-	it("an included file works until containers swap addresses, and the move to the shipped units fixes that", async () => {
-		const server = (pass: string) => `server { listen 127.0.0.1:8081; location / { ${pass} } }`;
-		const upstream = 'upstream api { {{ range service "api" }}server {{ .Address }}:{{ .Port }};{{ end }} }';
-		const paths = 'source = "/etc/disco/site.ctmpl" destination = "/etc/nginx/conf.d/api.conf"';
-		writeFileSync(machine.path("/etc/disco/site.ctmpl"), `${upstream}\n${server("proxy_pass http://api;")}`);
-		writeFileSync(machine.path("/etc/disco/site.hcl"), `template { ${paths} command = "nginx -s reload" }`);
-
-		const text = (language: string) => readBlocks(templatesPage, language, "Run disco-template as a systemd service");
-		writeFileSync(machine.path("/etc/systemd/system/site-template.service"), text("ini").join(""));
-		await machine.run(`systemctl enable --now nginx\n${text("bash").join("")}`);
-
-		const askNginx = "curl -fsS -m 5 http://127.0.0.1:8081/";
-		await machine.shows(askNginx, api);
-		await swapAddresses(crashDocker);
-		await machine.shows(askNginx, other);
-
-		const moved = server("set $service api; proxy_pass http://$service;");
-		await machine.run(`sed -i '/# Add your own servers/a ${moved}' /etc/disco/nginx/nginx.ctmpl`);
-		await follow("Move from `nginx.service`");
-		await expectWaitForAgent(askNginx);
-		await machine.run(blockFor("nginx", "The proxy with systemd", 2));
-	});
-
 	it("haproxy.hcl works until containers swap addresses, and the move to the shipped units fixes that", async () => {
+		const [unit = ""] = readBlocks(templatesPage, "ini", "Run disco-template as a systemd service");
+		writeFileSync(machine.path("/etc/systemd/system/site-template.service"), unit);
+		await machine.run(readBlocks(templatesPage, "bash", "A token for disco-template").join(""));
 		await machine.run(`cp /usr/local/lib/disco/examples/haproxy/haproxy.ctmpl /etc/disco
 			cp /usr/local/lib/disco/examples/haproxy/haproxy.hcl /etc/disco/site.hcl
 			printf '%s\\n' [Service] WorkingDirectory=/etc/disco Environment=HAPROXY_SOCKET_DIR=/run/haproxy \

@@ -51,6 +51,13 @@ const checks: Readonly<Record<string, Check>> = {
 	"etcd/haproxy.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
 	"nginx/nginx.ctmpl": nginx,
 	"nginx/nginx.hbs": nginx,
+	"nginx-upstreams/upstreams.ctmpl": {
+		serves: "upstream api {",
+		accept(out) {
+			writeFileSync(path("nginx.conf"), `pid nginx.pid; events { } http { access_log off; include "${out}"; }`);
+			return accepts("nginx", "-t", "-q", "-p", path(""), "-c")(path("nginx.conf"));
+		},
+	},
 	"layer4/nft.ctmpl": {
 		accept: accepts("unshare", "-n", "nft", "-c", "-f"),
 		serves: "10.9.9.9 . 80",

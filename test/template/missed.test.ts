@@ -50,6 +50,7 @@ test("only a disco-template that ends without a goodbye is missed, until its fil
 
 const upstream = (service: string) =>
 	`{{ range service ${service} | entriesFor "nginx" }}server {{ .HostPort }};{{ end }}`;
+const servers = (service: string) => `{{ nginxServers ${service} }}`;
 const backend = (service: string) => `backend ${service}\n{{ haproxyServers "${service}" }}\n`;
 
 test("a file that lists no server for a healthy service is announced, but no list that is meant to be empty", async () => {
@@ -61,9 +62,10 @@ test("a file that lists no server for a healthy service is announced, but no lis
 	await register("half-2", "half", 80);
 	await register("down", "down", 0, { Check: { TTL: "1h" } });
 
-	const emptied = [upstream('"web"'), upstream('"private"'), backend("web")].map((text, at) => render(`a${at}`, text));
+	const emptiedTexts = [upstream('"web"'), upstream('"private"'), backend("web"), servers('"web"')];
+	const emptied = emptiedTexts.map((text, at) => render(`a${at}`, text));
 	const healthy = [
-		['"half"', '"canary.half"', '"absent"', '"down|any"'].map(upstream).join("\n"),
+		['"half"', '"canary.half"', '"absent"', '"down|any"'].map((name) => upstream(name) + servers(name)).join("\n"),
 		backend("half") + backend("down"),
 		`{{ range services }}${upstream(".Name")}{{ end }}`,
 	].map((text, at) => render(`b${at}`, text));

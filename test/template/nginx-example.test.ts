@@ -1,14 +1,16 @@
 import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory } from "../support/busybox.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { isolated } from "../support/isolated.ts";
-import { eventually, outcome, succeed } from "../support/programs.ts";
+import { background, eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { prepareExampleSite } from "./example-site.ts";
 import type { Site } from "./example-steps.ts";
@@ -116,6 +118,50 @@ test("rules can read the service, and a subrequest does not change it", async ()
 
 	expect(await statusOf(site, "http://admin.localhost/")).toBe("403");
 	expect(await statusOf(site, "http://web.localhost/api/", "-w", "%header{x-instance}")).toBe("api");
+});
+
+test("a login service that a subrequest asks gets no other request, and allows each kind of request", async () => {
+	const site = prepare();
+	writeFileSync(site.path("users"), `ann:{SHA}${createHash("sha1").update("secret").digest("base64")}\n`);
+	const port = await freePort(site.host);
+	const login = background(programPath("oauth2-proxy"), [
+		...[`--http-address=${site.host}:${port}`, `--htpasswd-file=${site.path("users")}`, "--upstream=static://418"],
+		// This provider is never contacted, because the users come from the file.
+		...["--provider=github", "--client-id=none", "--client-secret=none", "--email-domain=*"],
+		`--cookie-secret=${"0".repeat(32)}`,
+	]);
+	onTestFinished(async () => void (await login.stop()));
+	await whileRunning([login], "the login service", async () => (await fetch(`http://${site.host}:${port}/ping`)).ok);
+
+	const locations = `
+		location = /oauth2/auth { internal; set $service login; try_files /.none $forward; }
+		location /api/ { set $service api; auth_request /oauth2/auth; try_files /.none $forward; }
+		location /host/ { auth_request /oauth2/auth; try_files /.none $forward; }
+		location /page/ { auth_request /oauth2/auth; error_page 401 = @page; try_files /.none $forward; }
+		location @page { set $service page; try_files /.none $forward; }`;
+	const ownServer = `server { listen ${site.host}:8080; server_name own.example.com; ${locations}
+		{{ template "server-plumbing" }}
+		set $requested_service web; }`;
+	addToServer(site, locations);
+	site.edit("nginx.ctmpl", (text) => text.replace("\t# Add your own servers", () => `${ownServer}\n#`));
+	for (const service of ["api", "web", "page"]) await site.addInstance(service, { service });
+	await site.addInstance("login", { service: "login", Port: port });
+	await serve(site);
+
+	const expected = [
+		["/api/", "ann:secret", "200 api"],
+		["/host/", "ann:secret", "200 web"],
+		["/page/", "ann:secret", "200 web"],
+		["/api/", "ann:wrong", "401"],
+		["/page/", "ann:wrong", "200 page"],
+	] as const;
+	for (const host of ["web.localhost", "own.example.com"])
+		for (const [path, user, response] of expected)
+			for (const options of [...kindsOfRequests, ["-X", "PUT", "-d", "x"]]) {
+				const words = [...options, "-u", user, "-m", "20", "-w", "%{http_code} %header{x-instance}"];
+				const label = `${host}${path} ${words.join(" ")}`;
+				expect((await statusOf(site, `http://${host}${path}`, ...words)).trim(), label).toBe(response);
+			}
 });
 
 test("a GET that one instance refuses with 503 goes to another one, and a write does not", async () => {
