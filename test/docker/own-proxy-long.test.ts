@@ -176,8 +176,8 @@ describe("the distribution's nginx", () => {
 	it.each([
 		["a reboot", 5, reboot],
 		["a crash of Docker", 5, crashDocker],
-		["a restart of Docker", 1, () => machine.run("systemctl reset-failed docker; systemctl restart docker")],
-		["a stop of Docker", 1, () => machine.run("systemctl stop docker; systemctl start docker")],
+		["a restart of Docker", 3, () => machine.run("systemctl reset-failed docker; systemctl restart docker")],
+		["a stop of Docker", 1, () => machine.run("systemctl reset-failed docker; systemctl stop docker; systemctl start docker")],
 		["a crash that Docker does not recover from", 1, exhaustDocker],
 	])("sends no request to another container, and keeps the other site up, after %s", async (name, rounds, restart) => {
 		const from = readVisits().length;
