@@ -50,6 +50,8 @@ export async function runScripted(
 
 		const planned = script[name] ?? script[name.replace(/\?.*/, "")] ?? (method === "GET" ? new Failure(404) : true);
 		const reply: unknown = typeof planned === "function" ? planned() : planned;
+		// Without a header of the agent's, the client would take a 404 for that of a proxy.
+		response.setHeader("X-Consul-Default-ACL-Policy", "allow");
 		if (reply instanceof Failure) response.writeHead(reply.status).end(reply.text);
 		else response.end(Buffer.isBuffer(reply) ? reply : JSON.stringify(reply));
 	}
