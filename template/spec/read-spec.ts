@@ -4,6 +4,7 @@ import { readTextFile } from "../../lib/node/index.ts";
 import type { PlainYaml } from "../../lib/yaml/index.ts";
 import { loadConfigText, type TemplateConfig } from "../config/index.ts";
 import { readSourceText } from "../render/source-text.ts";
+import { findUnknownDataKey } from "./data-keys.ts";
 import { isMap, member, type PlainMap, parseSpecText, type SpecValue } from "./spec-document.ts";
 import { parseSpecTime } from "./spec-time.ts";
 
@@ -71,8 +72,11 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 		const name = node.value;
 		const data = typeof name === "string" ? await parseFile(resolve(dir, name), name) : node;
 		if (data.value === undefined) return {};
-		if (isMap(data.value)) return withTextValues(data.value, data.written);
-		throw invalid(`${location}: data must be a map or the name of a file that contains a map`);
+		if (!isMap(data.value)) throw invalid(`${location}: data must be a map or the name of a file that contains a map`);
+
+		const problem = findUnknownDataKey(data.value);
+		if (problem !== undefined) throw invalid(`${location}: data: ${problem}`);
+		return withTextValues(data.value, data.written);
 	};
 
 	const root = await parseFile(resolve(path), path);

@@ -125,6 +125,10 @@ describe("tests of templates", () => {
 		["cases: [{ name: x, template: t, check: maybe }]", "check: expected true or false"],
 		["cases:\n- a: [", "spec.yaml, line 2: "],
 		["a: 1\na: 2", 'line 2: mapping key "a" already defined'],
+		[`${head}- { name: n, data: { services: { web: [] } } }`, 'n: data: unknown key "services"'],
+		[`${head}- { name: n, data: { kv.blok(a): "2" } }`, 'unknown key "kv.blok(a)"'],
+		[`${head}- { name: n, data: { health.service(web): [] } }`, "add the states"],
+		[`${head.replace("Address", "Adress")}- { name: n }`, 'health.service(web|passing): unknown key "Adress"'],
 	])("%j is refused", async (spec, reason) => {
 		await expect(run(spec)).rejects.toThrow(reason);
 	});
