@@ -32,6 +32,7 @@ it("two lines give the host the programs and a token", async () => {
 	await shell(install.replace("sudo ", "").replace("/usr/local", "."));
 	expect(readdirSync(join(home, "bin"))).toEqual(["disco", "disco-env", "disco-registrator", "disco-template"]);
 	expect(readdirSync(join(home, "lib/disco/examples/haproxy"))).toContain("reload");
+	expect(readdirSync(join(home, "lib/disco/examples/observability"))).toContain("alerts.yaml");
 
 	await shell(findPageCommand("README.md", "disco login"));
 	expect(statSync(join(home, ".config/disco/profile.json")).mode & 0o777).toBe(0o600);
