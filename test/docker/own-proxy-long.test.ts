@@ -177,7 +177,11 @@ describe("the distribution's nginx", () => {
 		["a reboot", 5, reboot],
 		["a crash of Docker", 5, crashDocker],
 		["a restart of Docker", 3, () => machine.run("systemctl reset-failed docker; systemctl restart docker")],
-		["a stop of Docker", 1, () => machine.run("systemctl reset-failed docker; systemctl stop docker; systemctl start docker")],
+		[
+			"a stop of Docker",
+			1,
+			() => machine.run("systemctl reset-failed docker; systemctl stop docker; systemctl start docker"),
+		],
 		["a crash that Docker does not recover from", 1, exhaustDocker],
 	])("sends no request to another container, and keeps the other site up, after %s", async (name, rounds, restart) => {
 		const from = readVisits().length;

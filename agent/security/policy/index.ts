@@ -35,6 +35,7 @@ export { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 export { suggestedPolicy } from "./suggested-policy.ts";
 export {
 	isIdentityName,
+	isPrefixName,
 	nodeIdentityRules,
 	type PolicyTemplate,
 	policyTemplates,

@@ -1,5 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { compilePermissions, isIdentityName, nodeIdentityRules, parsePolicy, policyTemplates } from "./index.ts";
+import {
+	compilePermissions,
+	isIdentityName,
+	isPrefixName,
+	nodeIdentityRules,
+	parsePolicy,
+	policyTemplates,
+} from "./index.ts";
 
 function permissionsOf(template: string, name = "") {
 	const found = policyTemplates.find((each) => each.name === template);
@@ -38,6 +45,22 @@ describe("templated policies", () => {
 			false,
 		]);
 		expect(permissions.allows({ resource: "service", ...read }, "web")).toBe(true);
+	});
+
+	it.each(["app/prod", "app/prod/"])("let disco-env read %s, and write only its lock", (prefix) => {
+		const permissions = permissionsOf("disco/env", prefix);
+		const keys = ["app/prod/A", "app/production/A", "app/A", "locks/app/prod/.lock", "locks/app/production/.lock"];
+		const allowed = (access: typeof read | typeof write) =>
+			keys.filter((key) => permissions.allows({ resource: "key", ...access }, key));
+
+		expect(allowed(read)).toEqual(["app/prod/A", "locks/app/prod/.lock"]);
+		expect(allowed(write)).toEqual(["locks/app/prod/.lock"]);
+		expect(permissions.allows({ resource: "session", ...write }, "n1")).toBe(true);
+	});
+
+	it("take no prefix that is empty or has an empty part", () => {
+		expect(["app", "service/API/v1.2/"].filter((name) => !isPrefixName(name))).toEqual([]);
+		expect(["", "/", "/app", "a//b", "a b", "a/*", "a\n", "x".repeat(257)].filter(isPrefixName)).toEqual([]);
 	});
 
 	it("give write access to ACLs only to Nomad's servers, and for copying tokens", () => {

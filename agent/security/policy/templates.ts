@@ -1,13 +1,15 @@
 import { formatRule, type RuleContent } from "./rule.ts";
 
-/** Rules that many tokens need, with at most one variable: the name of a service or node. */
+/** Rules that many tokens need, with at most one variable: the name of a service or node, or a prefix. */
 export interface PolicyTemplate {
 	/** `builtin/...` as in Consul 1.17, `disco/...` for disco's own programs. */
 	readonly name: string;
 	/** A short description for users. */
 	readonly about: string;
-	/** Whether the template must be given the name of a service or node. */
+	/** Whether the template must be given a name. */
 	readonly needsName: boolean;
+	/** Set if the name is a prefix in the KV store, and not that of a service or node. */
+	readonly takesPrefix?: true;
 	/** Returns the text of the policy. */
 	readonly rules: (name: string) => string;
 }
@@ -15,6 +17,23 @@ export interface PolicyTemplate {
 /** Returns whether a name is valid for a service or node identity. The catalog allows more names than this. */
 export function isIdentityName(name: string): boolean {
 	return name.length <= 256 && /^[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?$/.test(name);
+}
+
+/** Returns whether a name is a path in the KV store without an empty part. An empty name would cover all keys. */
+export function isPrefixName(name: string): boolean {
+	return name.length <= 256 && /^[\w.-]+(?:\/[\w.-]+)*\/?$/.test(name);
+}
+
+/** Returns the rules for `disco-env -prefix PREFIX -restart-lock locks/PREFIX`. */
+function envRules(prefix: string): string {
+	// The slash keeps `app/prod` from covering `app/production`.
+	const directory = `${prefix.replace(/\/$/, "")}/`;
+	return formatRules([
+		{ resource: "key", match: "prefix", name: directory, level: "read" },
+		{ resource: "key", match: "prefix", name: `locks/${directory}`, level: "write" },
+		// The lock's session belongs to the node of whichever agent the program uses.
+		ruleForAll("session", "write"),
+	]);
 }
 
 /**
@@ -67,6 +86,13 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 		{ resource: "key", match: "prefix", name: "disco/routes/", level: "read" },
 		{ resource: "key", match: "prefix", name: "disco/routes/state/", level: "write" },
 	]),
+	{
+		name: "disco/env",
+		about: "Read the keys below a prefix with disco-env, and use the restart lock locks/PREFIX",
+		needsName: true,
+		takesPrefix: true,
+		rules: envRules,
+	},
 	fixedTemplate("disco/exec", "Run commands on agents with disco exec", [
 		ruleForAll("agent", "read"),
 		ruleForAll("session", "write"),

@@ -114,6 +114,10 @@ function renderTemplatedPolicy(name: string): Policy {
 		);
 	}
 
+	if (template.takesPrefix === true) {
+		const advice = `print its rules with disco acl templated-policy preview -name ${name} -var name:PREFIX`;
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -templated-policy: ${name} needs a prefix; ${advice}`);
+	}
 	if (template.needsName) {
 		const option = name === "builtin/service" ? "-service-identity" : "-node-identity";
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -templated-policy: ${name} needs a name; use ${option} NAME`);

@@ -1,5 +1,5 @@
 import type { AclGrants } from "../../../state/index.ts";
-import { isIdentityName, policyTemplates } from "../../policy/index.ts";
+import { isIdentityName, isPrefixName, policyTemplates } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
 
 type Identities = Omit<AclGrants, "policies">;
@@ -39,6 +39,11 @@ function requireTemplate(template: string, name: string, owner: "token" | "role"
 	const found = policyTemplates.find((each) => each.name === template);
 	if (found === undefined) throw aclInvalid(`no such ACL templated policy with Name ${quoted}`);
 
+	if (found.takesPrefix === true) {
+		if (isPrefixName(name)) return;
+		const expected = "a prefix such as service/api/prod, of up to 256 letters, digits and the characters _.-/";
+		throw aclInvalid(`validation error for templated policy ${quoted}: the variable Name must be ${expected}`);
+	}
 	if (found.needsName && !isIdentityName(name)) {
 		throw aclInvalid(`validation error for templated policy ${quoted}: the variable Name ${invalidName}`);
 	}
