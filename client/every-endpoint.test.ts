@@ -94,6 +94,7 @@ const cases: readonly Case[] = [
 	["GET /v1/disco/tools", (c) => c.consumers.tools(), []],
 	['PUT /v1/disco/announce {"Name":"t"}', (c) => c.consumers.announce({ Name: "t" } as Announcement)],
 	["GET /v1/kv-history/a/%C3%BC", (c) => c.kv.history("/a/ü"), []],
+	["GET /v1/disco/kv-history-keys/a/", (c) => c.kv.historyKeys("a/"), []],
 	[
 		"GET /v1/disco/keys/a/?search=b%20c&values&after=a%2Fb&limit=5",
 		(c) => c.kv.page("a/", { search: "b c", values: true, after: "a/b", limit: 5 }),

@@ -5,6 +5,7 @@ import {
 	callOptions,
 	type ReadOptions,
 	type ReadResult,
+	read,
 	readOptional,
 	readResponse,
 	toReadResult,
@@ -53,6 +54,8 @@ export interface KvClient {
 	keys(prefix: string, options?: ReadOptions & { readonly separator?: string }): Promise<ReadResult<readonly string[]>>;
 	/** disco only: lists previous values, oldest first, if the agent keeps the history of this key (`kv_history`). */
 	history(key: string, options?: ReadOptions): Promise<ReadResult<readonly KvRevision[]>>;
+	/** disco only: lists the keys below a prefix that have a history, including deleted ones. */
+	historyKeys(prefix: string, options?: ReadOptions): Promise<ReadResult<readonly string[]>>;
 	/**
 	 * Writes a key. Returns false if the condition (`cas`, `acquire` or `release`) was not met. Error: `KV_KEY_EMPTY`.
 	 */
@@ -92,6 +95,7 @@ export function createKvClient(requester: Requester): KvClient {
 			const response = await readResponse(requester, path, options);
 			return toReadResult(response, parseWithFlags<readonly KvRevision[]>(response.body.toString("utf8"), path));
 		},
+		historyKeys: async (prefix, options = {}) => read(requester, kvPath(prefix, "disco/kv-history-keys"), options),
 		put: async (key, value, options = {}) =>
 			writeKey(requester, "PUT", requireKey(key), options, {
 				body: value,

@@ -42,6 +42,7 @@ export function kvEndpoints(
 		},
 		change: (change, options) => changeKeys(server, change, { ...deps, options }),
 		history: (key, options) => server.read(options, (watchSet) => store.kvHistory(key, watchSet)),
+		historyKeys: (prefix, options) => server.read(options, (watchSet) => store.kvHistoryKeys(prefix, watchSet)),
 		async keepHistory(rules, options) {
 			if (!sameRules(rules, store.kvHistoryRules())) await server.write(options, { kind: "kv-history-rules", rules });
 		},

@@ -194,6 +194,8 @@ export interface KvEndpoints {
 	 * agent that does not know of any server.
 	 */
 	history?(key: string, options: ReadOptions): Promise<Result<readonly KvRevision[]>>;
+	/** Returns the keys below a prefix that have stored revisions, including deleted keys. Absent like `history`. */
+	historyKeys?(prefix: string, options: ReadOptions): Promise<Result<readonly string[]>>;
 	/**
 	 * Returns one page of the key names below a prefix. This method and `change` are absent on an agent that does not
 	 * know of any server.

@@ -65,6 +65,7 @@ const methodKinds = {
 		page: "read",
 		change: "write",
 		history: "read",
+		historyKeys: "read",
 		keepHistory: "write",
 	},
 	session: {

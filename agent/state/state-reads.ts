@@ -196,6 +196,10 @@ export abstract class StateReads {
 		return this.tables.kv.history(key, watchSet);
 	}
 
+	kvHistoryKeys(prefix: string, watchSet?: WatchSet): QueryResult<readonly string[]> {
+		return this.tables.kv.historyKeys(prefix, watchSet);
+	}
+
 	/** Returns the stored revisions that were written at an index, ordered by key. The result cannot be watched. */
 	kvRevisionsAt(index: number): readonly KvRevision[] {
 		return this.tables.history.at(index);

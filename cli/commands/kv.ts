@@ -17,7 +17,10 @@ export const kv = commandGroup("Read and write the key-value store.", {
 		summary: "Import keys from the output of kv export",
 		load: async () => (await import("./kv/import.ts")).kvImport,
 	},
-	log: { summary: "Print the earlier values of a key", load: async () => (await import("./kv/log.ts")).kvLog },
+	log: {
+		summary: "Print the earlier values of a key, or of the keys below a prefix",
+		load: async () => (await import("./kv/log.ts")).kvLog,
+	},
 	mv: { summary: "Rename a key, or everything below a prefix", load: async () => (await import("./kv/cp.ts")).kvMv },
 	put: { summary: "Write a key", load: async () => (await import("./kv/put.ts")).kvPut },
 	rollback: {

@@ -29,7 +29,7 @@ export function requireFamily<Name extends OptionalFamily>(
 }
 
 /** Returns a KV method that is only available if the agent knows a server. Fails like `requireFamily`. */
-export function requireKvMethod<Name extends "history" | "page" | "change">(
+export function requireKvMethod<Name extends "history" | "historyKeys" | "page" | "change">(
 	{ kv }: Endpoints,
 	name: Name,
 ): NonNullable<KvEndpoints[Name]> {

@@ -300,6 +300,7 @@ const requests: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 		// Only the state's own pruning reads `replacedAt`, so it is not sent.
 		return { ...reply, value: reply.value.map(({ replacedAt: _, ...revision }) => revision) };
 	},
+	"keys with a history": (to) => to.kv.historyKeys("", read),
 	"a page of keys": (to) => to.kv.page({ ...allKeys, limit: 1 }, read),
 	"found keys": (to) => to.kv.page({ ...allKeys, search: "a", inValues: true }, read),
 	sessions: async (to) => stripSessions(await to.session.list(read)),

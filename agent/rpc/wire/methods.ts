@@ -183,6 +183,7 @@ export const methods = {
 	signService: method("Disco.SignService", signServiceRequest, signServiceReply),
 	signAgent: method("Disco.SignAgent", signAgentRequest, signServiceReply),
 	kvHistory: method("Disco.KVHistory", structs.keyRequest, structs.kvHistory),
+	kvHistoryKeys: method("Disco.KVHistoryKeys", structs.keyRequest, structs.indexedKeyList),
 	kvPage: method("Disco.KVPage", structs.kvPageRequest, structs.kvPage),
 	kvChange: method("Disco.KVChange", structs.kvChangeRequest, structs.kvChanged),
 	keepKvHistory: method("Disco.KeepKVHistory", structs.keepHistoryRequest, empty),

@@ -90,6 +90,11 @@ export class KvHistory {
 		return revisions;
 	}
 
+	/** Returns the keys below a prefix that have stored revisions, in byte order. Deleted keys are among them. */
+	listKeys(prefix: string): readonly string[] {
+		return this.#revisions.listByPrefix(byteOrderKey(prefix)).flatMap(([first]) => first?.key ?? []);
+	}
+
 	/** Returns the revisions that were written at an index, ordered by key. */
 	at(index: number): readonly KvRevision[] {
 		this.catchUp();

@@ -147,6 +147,13 @@ export class KvTable {
 		return { index: revisions.at(-1)?.index ?? this.tableIndex(), value: revisions };
 	}
 
+	/** Returns the keys below a prefix that have stored revisions. */
+	historyKeys(prefix: string, watchSet: WatchSet | undefined): QueryResult<readonly string[]> {
+		watchSet?.addPrefix(this.#watches, this.#prefixToWatch(prefix));
+		markIndexAsShared(watchSet);
+		return { index: this.tableIndex(), value: this.#history.listKeys(prefix) };
+	}
+
 	tableIndex(): number {
 		return Math.max(this.#index, 1);
 	}

@@ -1,40 +1,52 @@
 import type { Client, KvRevision } from "../../../client/index.ts";
 import { isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { showInvisible } from "../../../lib/text/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { previewValue } from "./preview.ts";
 
+/** Each key below a prefix needs a request. */
+const prefixKeysMax = 1_000;
+const parallelReadsMax = 10;
+
 export const kvLog = simpleCommand({
-	usage: "[options] KEY",
+	usage: "[options] KEY|PREFIX/",
 	about:
-		"Print the latest values of a key, oldest first, with their authors and notes. To restore a value, pass its index to kv rollback.",
-	examples: ["disco kv log app/config", "disco kv log -format=json app/config"],
+		"Print the latest values of a key, oldest first, with their authors and notes. A name that ends in a slash selects all keys below it, including deleted ones. To restore a value, pass its index to kv rollback.",
+	examples: ["disco kv log app/config", "disco kv log app/", "disco kv log -format=json app/config"],
 	flags: {
 		...formatFlags,
 		...serverFlags,
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
-		requireArguments(rest, 1, 1, "one KEY");
+		requireArguments(rest, 1, 1, "one KEY or PREFIX/");
+		const [name = ""] = rest;
+		const isPrefix = name.endsWith("/");
 		const json = wantsJson(values.format);
 
-		const revisions = await withClient(values, io, (client) => readKvRevisions(client, rest[0] ?? ""));
+		const revisions = await withClient(values, io, (client) =>
+			isPrefix ? readRevisionsBelow(client, name) : readKvRevisions(client, name),
+		);
 		if (json) {
 			io.stdout(jsonText(revisions));
 			return 0;
 		}
 
-		if (revisions.length === 0) io.stderr(`No earlier value of ${rest[0]} is stored; ${historyAdvice}\n`);
-		else
-			io.stdout(
-				fittedColumns(withNotes([["Index", "Time", "Author", "Value"], ...revisions.map(formatRow)], revisions), {
-					width: io.columns,
-					expendable: ["Author"],
-				}),
-			);
+		if (revisions.length === 0) {
+			const subject = isPrefix ? `a key below ${name}` : name;
+			const prefixAdvice = isPrefix ? "" : " (end a prefix with a slash)";
+			io.stderr(`No earlier value of ${subject} is stored${prefixAdvice}; ${historyAdvice}\n`);
+			return 0;
+		}
+
+		const rows = withNotes([["Index", "Time", "Author", "Value"], ...revisions.map(formatRow)], revisions);
+		io.stdout(
+			fittedColumns(isPrefix ? withKeys(rows, revisions) : rows, { width: io.columns, expendable: ["Author"] }),
+		);
 		return 0;
 	},
 });
@@ -54,6 +66,34 @@ export async function readKvRevisions(client: Client, key: string): Promise<read
 		if (isHttpStatus(error, 404)) throw new DiscoError("NOT_SUPPORTED", "this agent does not keep key history");
 		throw error;
 	}
+}
+
+/** Reads the revisions of all keys below a prefix, in the order of their writes. */
+async function readRevisionsBelow(client: Client, prefix: string): Promise<readonly KvRevision[]> {
+	const { value: keys } = await client.kv.historyKeys(prefix).catch((error: unknown) => {
+		if (!isHttpStatus(error, 404)) throw error;
+		throw new DiscoError("NOT_SUPPORTED", "this agent cannot list the history of a prefix; pass one key");
+	});
+	if (keys.length > prefixKeysMax) {
+		const reason = `${keys.length} keys below ${prefix} have a history, and kv log reads at most ${prefixKeysMax}`;
+		throw new DiscoError("ARGUMENT_INVALID", `${reason}; pass a longer prefix`);
+	}
+
+	const revisions: KvRevision[] = [];
+	for (let from = 0; from < keys.length; from += parallelReadsMax) {
+		const reads = keys.slice(from, from + parallelReadsMax).map((key) => readKvRevisions(client, key));
+		revisions.push(...(await Promise.all(reads)).flat());
+	}
+	return revisions.sort((a, b) => a.Index - b.Index);
+}
+
+/** Adds a Key column before the values. `rows` is the header followed by one row for each revision. */
+function withKeys(
+	rows: readonly (readonly string[])[],
+	revisions: readonly KvRevision[],
+): readonly (readonly string[])[] {
+	const cells = ["Key", ...revisions.map(({ Key }) => showInvisible(Key))];
+	return rows.map((row, index) => row.toSpliced(3, 0, cells[index] ?? ""));
 }
 
 /** Adds a Note column if any revision has a note. `rows` is the header followed by one row for each revision. */

@@ -27,6 +27,16 @@ it.each([
 	expect(await rollBack(line, history)).toMatchObject({ result: 0, writes: [write], bodies: [Buffer.from(body)] });
 });
 
+it.each([
+	["removes a key that has only its first value", "app", [written(10)], 10, ["DELETE /v1/kv/app?cas=10"]],
+	["keeps a key whose earlier values are no longer stored", "app", [written(10)], 5, []],
+	["keeps a new key whose value is not stored, because that could not be undone", "app", [], 10, []],
+	["keeps a new key if the index is before its history", "-index=9 app", [written(10)], 10, []],
+])("%s", async (_, line, history, CreateIndex, writes) => {
+	const outcome = await rollBack(line, history, { "GET /v1/kv/app": [{ CreateIndex, ModifyIndex: 10, Flags: 0 }] });
+	expect(outcome).toMatchObject({ result: writes.length === 0 ? "KV_NOT_FOUND" : 0, writes });
+});
+
 it("changes only the chosen datacenter", async () => {
 	expect((await rollBack("-datacenter=dc2 app", recreated)).writes).toEqual([expect.stringContaining("dc=dc2")]);
 });

@@ -4,10 +4,12 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { historyAdvice, readKvRevisions } from "./log.ts";
 
+const beforeCreation = { Deleted: true } as const;
+
 export const kvRollback = simpleCommand({
 	usage: "[options] KEY",
 	about:
-		"Restore an earlier value of a key, with its flags, even after a delete. A rollback is a new write, and the replaced value stays in the history, so a second rollback undoes the first. The command fails if another client writes the key at the same time.",
+		"Restore an earlier value of a key, with its flags, even after a delete. If the key has only its first value, it is removed. A rollback is a new write, and the replaced value stays in the history, so a second rollback undoes the first. The command fails if another client writes the key at the same time.",
 	examples: ["disco kv rollback app/config", "disco kv rollback -index=123 app/config"],
 	flags: {
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
@@ -29,7 +31,10 @@ export const kvRollback = simpleCommand({
 				values.index === undefined
 					? revisions.findLast(({ Index, Deleted }) => Index !== currentIndex && !Deleted)
 					: revisions.findLast(({ Index }) => Index <= (values.index ?? 0));
-			if (target === undefined) {
+			// Before its first value, the key did not exist. That value must be stored, so that this can be undone.
+			const isFirstValue = current?.CreateIndex === currentIndex && revisions.at(-1)?.Index === currentIndex;
+			const previous = target ?? (isFirstValue && values.index === undefined ? beforeCreation : undefined);
+			if (previous === undefined) {
 				const hasEarlier = revisions.some(({ Index }) => Index !== currentIndex);
 				const advice = hasEarlier ? `run disco kv log ${shellWord(key)} to list the stored values` : historyAdvice;
 				throw new DiscoError("KV_NOT_FOUND", `the requested value of ${key} is not stored; ${advice}`);
@@ -38,9 +43,9 @@ export const kvRollback = simpleCommand({
 			// Restoring a deletion means deleting the key, unless it is already gone. Check-and-set detects concurrent
 			// writes.
 			let succeeded: boolean;
-			if (!target.Deleted) {
-				const value = Buffer.from(target.Value ?? "", "base64");
-				succeeded = await client.kv.put(key, value, { flags: target.Flags, cas: currentIndex });
+			if (!previous.Deleted) {
+				const value = Buffer.from(previous.Value ?? "", "base64");
+				succeeded = await client.kv.put(key, value, { flags: previous.Flags, cas: currentIndex });
 			} else if (current === undefined) {
 				succeeded = true;
 			} else {
@@ -53,7 +58,7 @@ export const kvRollback = simpleCommand({
 					`another client changed ${key} at the same time; check its value and try again`,
 				);
 
-			io.stdout(target.Deleted ? `Removed again: ${key}\n` : `Restored: ${key} (value of index ${target.Index})\n`);
+			io.stdout(previous.Deleted ? `Removed again: ${key}\n` : `Restored: ${key} (value of index ${previous.Index})\n`);
 			return 0;
 		});
 	},

@@ -8,7 +8,10 @@ import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { requireKvMethod } from "../families.ts";
 
-/** `/v1/kv-history/KEY` (disco only) returns the previous values of a key, oldest first. */
+/**
+ * `/v1/kv-history/KEY` (disco only) returns the previous values of a key, oldest first.
+ * `/v1/disco/kv-history-keys/PREFIX` lists the keys that have such values.
+ */
 export const kvHistoryRoutes: readonly Route[] = [
 	{
 		path: "/v1/kv-history/",
@@ -19,7 +22,26 @@ export const kvHistoryRoutes: readonly Route[] = [
 			GET: { permission: "guarded", calls: ["kv.history"], handle: listRevisions },
 		},
 	},
+	{
+		path: "/v1/disco/kv-history-keys/",
+		about: {
+			GET: {
+				summary: "List the keys below a prefix that have a history, including deleted ones",
+				item: "prefix",
+				query: ["blocking", "key"],
+			},
+		},
+		methods: {
+			GET: { permission: "guarded", calls: ["kv.historyKeys"], handle: listKeys },
+		},
+	},
 ];
+
+async function listKeys(request: ApiRequest, context: Context): Promise<Reply> {
+	const prefix = readKeyName(request, context);
+	const result = await requireKvMethod(context.endpoints, "historyKeys")(prefix, readOptions(request));
+	return json(result.value, indexHeaders(result));
+}
 
 async function listRevisions(request: ApiRequest, context: Context): Promise<Reply> {
 	const key = readKeyName(request, context);

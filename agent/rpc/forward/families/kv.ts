@@ -69,6 +69,8 @@ export function kvClient(caller: Caller): KvEndpoints {
 						...(Note === "" ? {} : { note: Note }),
 					})),
 			}),
+		historyKeys: (prefix, options) =>
+			sendRead(caller, methods.kvHistoryKeys, { fields: { Key: prefix }, options, extract: ({ Keys }) => Keys ?? [] }),
 		async keepHistory(rules, options) {
 			const Rules = rules.map(({ prefix, revisionsMax }) => ({ Prefix: prefix, RevisionsMax: revisionsMax }));
 			await sendWrite(caller, methods.keepKvHistory, { Rules }, options);
@@ -107,8 +109,8 @@ export function kvServed({ kv }: Endpoints): ServedMethod[] {
 	];
 }
 
-function historyServed({ history, keepHistory }: KvEndpoints): ServedMethod[] {
-	if (history === undefined || keepHistory === undefined) return [];
+function historyServed({ history, historyKeys, keepHistory }: KvEndpoints): ServedMethod[] {
+	if (history === undefined || historyKeys === undefined || keepHistory === undefined) return [];
 	return [
 		servedRead(
 			methods.kvHistory,
@@ -124,6 +126,11 @@ function historyServed({ history, keepHistory }: KvEndpoints): ServedMethod[] {
 					Note: note,
 				})),
 			}),
+		),
+		servedRead(
+			methods.kvHistoryKeys,
+			({ Key }, options) => historyKeys(Key, options),
+			(keys) => ({ Keys: keys }),
 		),
 		bindHandler(methods.keepKvHistory, async (argument) => {
 			const rules = (argument.Rules ?? []).map(({ Prefix, RevisionsMax }) => ({

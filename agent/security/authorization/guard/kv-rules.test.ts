@@ -88,6 +88,18 @@ describe("access control for pages and changes of keys", () => {
 		expect(message).not.toContain("a/secret/2");
 	});
 
+	it("lists the readable keys with a history, also deleted ones", async () => {
+		const { own, kv } = await start(rules);
+		for (const key of ["a/gone", "a/secret/gone"]) {
+			await own.kv.write({ operation: "set", key, value: bytes("x"), flags: 0n }, write);
+			await own.kv.write({ operation: "delete", key }, write);
+		}
+
+		const { value } = await kv.historyKeys("a/", { ...read, token: "secret" });
+		expect(value).toContain("a/gone");
+		expect(value.filter((key) => key.startsWith("a/secret/") || !key.startsWith("a/"))).toEqual([]);
+	});
+
 	it("stores the token's name as the author, whatever the client says", async () => {
 		const { own, kv } = await start(rules);
 		const author = { name: "somebody else", isVerified: false };

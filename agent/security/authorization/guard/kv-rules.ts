@@ -61,6 +61,10 @@ export const kvRules: FamilyRules<"kv"> = {
 			}),
 	},
 	history: { authorize: (requester, key) => requester.require(keyRead, key) },
+	historyKeys: {
+		authorize: requireList,
+		redact: (requester, result) => filterReadable(requester, result, (key: string) => requester.may(keyRead, key)),
+	},
 	keepHistory: { authorize: (requester) => requester.require(operatorWrite) },
 };
 

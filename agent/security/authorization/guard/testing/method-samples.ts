@@ -71,6 +71,7 @@ export function methodSamples(ids: SampleIds): Samples {
 				{ ...write, isDryRun: false },
 			],
 			history: ["a/1", read],
+			historyKeys: ["a/", read],
 			keepHistory: [[{ prefix: "a/", revisionsMax: 3 }], write],
 		},
 		status: { leader: needsNoPermission, peers: needsNoPermission },
