@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { isolated } from "../support/isolated.ts";
 import { outcome, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { prepareExampleSite } from "./example-site.ts";
@@ -101,6 +102,28 @@ test("forget marks the containers as down in http and in stream, and keeps the o
 	expect(await site.reload("forget", site.path(""))).toMatchObject({ exitCode: 0, stderr: "" });
 	expect([await site.ask(), await site.ask(), await site.askPort(8081)]).toEqual(["fixed", "fixed", 204]);
 	await expect(site.askPort(8082)).rejects.toMatchObject({ code: "ECONNRESET" });
+});
+
+test("a request that is connecting to a stopped container does not reach the next one with its address", async () => {
+	const site = prepare();
+	await site.addInstance("stopped", { ...container, Address: "192.0.2.2", Port: 5000 });
+	await site.render();
+	// The short timeout ends the attempt on a kernel that cannot.
+	writeFileSync(site.path("conf.d/next.conf"), "proxy_connect_timeout 5s; server { listen 5000; return 200; }");
+
+	const script = `
+		PATH=$PWD/own:$PATH
+		ip link add near up type veth peer name far; ip link set far up
+		ip address add 192.0.2.1/24 dev near
+		ip neighbour add 192.0.2.2 lladdr 02:00:00:00:00:02 dev near
+		nginx >own.log 2>&1
+		curl -s --noproxy '*' -m 30 -o /dev/null -w '%{http_code}' ${site.host}:8080 &
+		until ss -Htn state syn-sent | grep -q 192.0.2.2; do sleep 0.05; done
+		"${example}/reload" forget conf.d
+		ip address add 192.0.2.2/32 dev lo
+		wait`;
+	const [command = "", ...words] = isolated("sh", "-ec", script).command;
+	expect(await succeed(command, words, { cwd: site.path("") })).toMatch(/^50[24]$/);
 });
 
 test("the script fails if nginx refuses the configuration, also if only a port is in use", async () => {
