@@ -363,7 +363,7 @@ class ChildRunner implements Runner {
 
 	/** Only the announcement says this. `/ready` does not, because this process serves, and the others may not. */
 	#heldBackText(): string | undefined {
-		const desired = this.#desiredVariables()?.child;
+		const desired = this.#heldBack && this.#desiredVariables()?.child;
 		return this.#heldBack && desired && sameVariables(this.#heldBack.child, desired) ? heldBackText : undefined;
 	}
 
