@@ -1,7 +1,5 @@
 consul {
 	token_file = "/etc/disco/template.token"
-	# After a reboot, the containers stay marked as down until the agent responds.
-	retry { max_backoff = "2s" }
 }
 
 template {
