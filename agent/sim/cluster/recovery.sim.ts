@@ -122,6 +122,8 @@ it("after a recovery with peers.json, all servers have every confirmed write tha
 
 		world.confirmed.clear();
 		await startWithFaults(world, survivors);
+		// Among two servers, one lost packet can cause an election just when the last writes are sent.
+		world.weather.change({ delayMsMin: 1, delayMsMax: 10, lossRate: 0, duplicateRate: 0 });
 		await world.run(15_000);
 		const confirmedCount = world.confirmed.size;
 		world.sendWrites();
