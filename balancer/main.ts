@@ -256,7 +256,6 @@ export class Balancer implements SessionBalancer {
 			outage: this.#outage(),
 			jobProblems: [...(this.#dnsRecords?.problems ?? []), ...(this.#bans?.problems ?? []), ...this.#jobs.problems],
 			routes: this.#observer.reports(),
-			authServices: this.#snapshot()?.table.authServices,
 		});
 	}
 

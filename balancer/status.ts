@@ -13,7 +13,6 @@ interface StatusInputs {
 	readonly outage: ToolProblem | undefined;
 	readonly jobProblems: readonly ToolProblem[];
 	readonly routes: readonly RouteReport[];
-	readonly authServices: ReadonlyMap<string, unknown> | undefined;
 }
 
 /** Builds the balancer's status from the problems of its components. */
@@ -24,7 +23,6 @@ export function buildBalancerStatus({
 	outage,
 	jobProblems,
 	routes,
-	authServices,
 }: StatusInputs): BalancerStatus {
 	const { machine, sources, link } = inputs;
 	const haproxy = proxy.driver?.status();
@@ -53,7 +51,6 @@ export function buildBalancerStatus({
 		Causes: causes,
 		Reloads: haproxy?.reloads ?? 0,
 		Routes: routes,
-		...(authServices && { AuthServices: [...authServices.keys()] }),
 	};
 }
 

@@ -4,6 +4,7 @@ import { type Answer, type DecodedPacket, decode, encode, type RecordType } from
 import type { Client } from "../../client/index.ts";
 import type { ServiceEntry } from "../../lib/api/index.ts";
 import { extractCause } from "../../lib/api/verdict/service-rows.ts";
+import { containerAddressTag } from "../../lib/catalog/container-instances.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
@@ -245,7 +246,7 @@ async function explainAnswer(
 		"",
 		Service.ID,
 		Node.Node,
-		`${Service.Address || Node.Address}:${Service.Port}`,
+		`${Service.Address || Node.Address}:${Service.Port || 0}`,
 	]);
 	const reasons = entries.map((entry) =>
 		oneLine(exclusionReason(entry, queried.tag, config) ?? "can be in the answer"),
@@ -306,7 +307,7 @@ function parseServiceName(
 
 /** Returns why an instance is left out of answers, or undefined if it is included. */
 function exclusionReason(
-	{ Service, Checks }: ServiceEntry,
+	{ Node, Service, Checks }: ServiceEntry,
 	tag: string,
 	{ onlyPassing }: DnsConfig,
 ): string | undefined {
@@ -317,6 +318,11 @@ function exclusionReason(
 		const output = extractCause(failing.Output.trim().split("\n")[0] ?? "");
 		return `left out: ${check} is ${failing.Status}${output === "" ? "" : ` (${output.slice(0, 100)})`}`;
 	}
+
+	// The agent removes the address from this tag if it is not valid for its clients.
+	const ownAddress = Service.TaggedAddresses?.[containerAddressTag];
+	if (ownAddress !== undefined && !ownAddress.Address)
+		return `left out: its port is not published, so it can be reached only on ${Node.Node}`;
 
 	const tags = Service.Tags ?? [];
 	if (tag !== "" && !tags.some((instanceTag) => instanceTag.toLowerCase() === tag)) {

@@ -68,6 +68,8 @@ export interface ToolFile {
 	readonly Uses: readonly Use[];
 	/** Only disco-template sends this, and agents up to 0.9.0 do not pass it on. */
 	readonly LeftOut?: readonly LeftOutInstance[];
+	/** Set if it reads services by name, without the list of all services. Programs up to 0.9.0 do not pass this on. */
+	readonly NamesServices?: true;
 	/** Time of the last change; empty if nothing was written yet. */
 	readonly ChangedAt: string;
 	/** The data that triggered the last change. */
@@ -165,8 +167,6 @@ export interface Announcement {
 	readonly Routes?: readonly RouteReport[];
 	/** Number of routes that were left out. */
 	readonly RoutesLeftOut?: number;
-	/** The forward auth services of a balancer's routes. Balancers and agents up to 0.8.0 do not pass this field on. */
-	readonly AuthServices?: readonly string[];
 	/** The Compose containers on a registrator's machine. Registrators and agents up to 0.8.0 do not pass them on. */
 	readonly Containers?: readonly ComposeContainer[];
 	/** A promise that the tool announces itself without this field before it stops on purpose. */

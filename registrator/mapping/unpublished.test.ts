@@ -21,7 +21,22 @@ test.each<[string, ContainerDraft, string[]]>([
 	["the host's network", { environment, networkMode: "host" }, [`a ${ip}:80`]],
 	["a chosen bridge", inNetwork("172.20.0.2"), [`a ${ip}:0 172.20.0.2:80`]],
 	["a network that machines share", inNetwork("10.0.9.2"), ["a 10.0.9.2:80"]],
-	["a name without a route", { environment: { SERVICE_NAME: "a" }, exposed: ["80/tcp"] }, [`a ${ip}:0 172.17.0.2:80`]],
+	[
+		"a name without a route",
+		{ environment: { SERVICE_NAME: "a" }, exposed: ["80/tcp"] },
+		[`a ${ip}:0 172.17.0.2:80 shown`],
+	],
+	[
+		"a name, and a port on loopback",
+		{ environment: { SERVICE_NAME: "a" }, published: { "80/tcp": ["127.0.0.1:81"] } },
+		[`a ${ip}:0 172.17.0.2:80 shown`],
+	],
+	["no port", { environment: { SERVICE_NAME: "a", SERVICE_REGISTER: "ip" } }, [`a ${ip}:0 172.17.0.2:0 shown`]],
+	[
+		"a route on another port",
+		{ environment: { SERVICE_80_NAME: "a", SERVICE_80_ROUTE: "a.test", SERVICE_82_NAME: "b" } },
+		[`a ${ip}:0 172.17.0.2:80`, `b ${ip}:0 172.17.0.2:82`],
+	],
 	["no name", { exposed: ["80/tcp"] }, []],
 	[
 		"further ports next to a published one",
@@ -30,16 +45,15 @@ test.each<[string, ContainerDraft, string[]]>([
 			exposed: ["80/tcp", "81/tcp", "82/tcp"],
 			published: { "80/tcp": ["0.0.0.0:80"] },
 		},
-		[`a ${ip}:80`, `b ${ip}:0 172.17.0.2:82`],
+		[`a ${ip}:80`, `b ${ip}:0 172.17.0.2:82 shown`],
 	],
 ])("with a link, a container with %s", async (_, draft, wanted) => {
 	const { services, warnings } = await source(containerOf(draft), undefined);
 	const places = services.map(
-		({ name, address, port, local }) => `${name} ${address}:${port}${local ? ` ${local.address}:${local.port}` : ""}`,
+		({ name, address, port, local, ownAddress }) =>
+			`${name} ${address}:${port}${local ? ` ${local.address}:${local.port}` : ""}${ownAddress ? " shown" : ""}`,
 	);
-	const unreachable = services.filter(({ port, meta }) => port === 0 && meta["route"] === undefined);
-	const advice = unreachable.map(() => expect.stringMatching(/has port 0.*internal route.*private address/));
-	expect({ places, warnings }).toEqual({ places: wanted, warnings: advice });
+	expect({ places, warnings }).toEqual({ places: wanted, warnings: [] });
 });
 
 test("the agent checks a hidden container at its own address", async () => {

@@ -15,8 +15,6 @@ export interface BalancerStatus {
 	readonly Causes: readonly ToolProblem[];
 	readonly Reloads: number;
 	readonly Routes: readonly RouteReport[];
-	/** The forward auth services of the routes. Undefined until the routes have been read. */
-	readonly AuthServices?: readonly string[];
 }
 
 /** The status of one template (`/v1/templates`). Times are in RFC 3339 format. */

@@ -7,6 +7,7 @@ import {
 	type Use,
 	worstOf,
 } from "../../../lib/api/index.ts";
+import { containerAddressTag } from "../../../lib/catalog/container-instances.ts";
 
 /** A file of disco-template that reads an instance's service. */
 export interface FileUse {
@@ -24,24 +25,25 @@ export function findFileUses(tools: readonly Tool[], entry: ServiceEntry): reado
 	// A balancer has routes, which `disco routes` explains.
 	return tools
 		.filter(({ Routes }) => Routes === undefined)
-		.flatMap(({ Host, Files }) =>
+		.flatMap(({ Host, Node, Files }) =>
 			Files.flatMap((file) => {
 				const uses = file.Uses.filter(({ Kind, Name }) => Kind === "service" && Name.toLowerCase() === name);
 				const isRelevant = uses.length > 0 && file.Destination !== "";
-				return isRelevant ? { Destination: file.Destination, Host, ...judge(file, uses, entry) } : [];
+				return isRelevant ? { Destination: file.Destination, Host, ...judge(file, Node, uses, entry) } : [];
 			}),
 		);
 }
 
 function judge(
 	{ State, LeftOut }: ToolFile,
+	node: string,
 	uses: readonly Use[],
 	entry: ServiceEntry,
 ): Pick<FileUse, "State" | "Reason"> {
 	if (State !== "rendered") return { State: "unknown", Reason: "the file is not up to date" };
 	if (LeftOut === undefined) return { State: "unknown", Reason: "its tool does not report its instances" };
 
-	const mismatches = uses.map((use) => findMismatch(use, entry));
+	const mismatches = uses.map((use) => findMismatch(use, entry) ?? findDistance(use, node, entry));
 	const refusal = LeftOut.find(({ Node, ID }) => Node === entry.Node.Node && ID === entry.Service.ID)?.Reason;
 	const reason = mismatches.includes(undefined) ? refusal : mismatches[0];
 	if (reason !== undefined) return { State: "left out", Reason: reason };
@@ -50,6 +52,17 @@ function judge(
 	return isComplete
 		? { State: "used", Reason: "" }
 		: { State: "unknown", Reason: "the file leaves out many instances" };
+}
+
+/** Returns why the agent of a node leaves out another machine's container, which it does for passing instances. */
+function findDistance(
+	{ Statuses = "passing" }: Use,
+	node: string,
+	{ Node, Service }: ServiceEntry,
+): string | undefined {
+	const isElsewhere = Service.TaggedAddresses?.[containerAddressTag] !== undefined && Node.Node !== node;
+	if (!isElsewhere || Statuses !== "passing") return undefined;
+	return `its port is not published, so it can be reached only on ${Node.Node}`;
 }
 
 /** Returns why a query does not return the instance, or undefined if it does. */

@@ -150,3 +150,15 @@ api-1     healthy  n1    10.0.0.1:80  prod
     left out of strict.cfg on m1: its port is 0
 `);
 });
+
+it("says that only the files on its own machine use an unpublished container", () => {
+	const Files = [{ Destination: "a.cfg", State: "rendered", Uses: [{ Kind: "service", Name: "api" }], LeftOut: [] }];
+	const tools = ["n1", "n2"].map((Node) => ({ Host: Node, Node, Files })) as never;
+	const { Service, ...rest } = entry("api-1", "passing");
+	const TaggedAddresses = { disco_local: { Address: "172.17.0.2", Port: 80 } };
+
+	expect(listInstances([{ ...rest, Service: { ...Service, TaggedAddresses } }], tools)[0]?.Files).toMatchObject([
+		{ Host: "n1", State: "used" },
+		{ Host: "n2", State: "left out", Reason: "its port is not published, so it can be reached only on n1" },
+	]);
+});

@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
-import type { Tool } from "../../../../lib/api/index.ts";
 import { toBalancerTurn } from "../../../datacenter/index.ts";
 import { read, registration, serviceContent, startServer, write } from "../../../datacenter/testing/test-server.ts";
 import { compilePermissions, parsePolicy } from "../../policy/index.ts";
-import { consumerRules, withReadableRoutes } from "./consumer-rules.ts";
+import { consumerRules } from "./consumer-rules.ts";
 import { Requester, type RuleDependencies } from "./requester.ts";
 
 test("the programs that read keys reveal no other keys, services and nodes", async () => {
@@ -135,11 +134,4 @@ test("the traffic reveals no other services and nodes", async () => {
 
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Balancers: [{ Routes: [{ Service: "shop" }] }] } });
 	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|secret/);
-});
-
-test("a balancer's report does not reveal the forward auth service of a hidden route", () => {
-	const tool = { Routes: [{ Service: "secret", Instances: [] }], AuthServices: ["login"] } as unknown as Tool;
-
-	expect(withReadableRoutes(tool, () => false)).toEqual({ Routes: [] });
-	expect(withReadableRoutes(tool, () => true).AuthServices).toEqual(["login"]);
 });

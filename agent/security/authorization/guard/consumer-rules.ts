@@ -51,11 +51,7 @@ export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "
 		({ Service, Instances }) =>
 			mayRead("service", Service) && Instances.every(({ Node: node }) => mayRead("node", node)),
 	);
-	if (routes === undefined || routes.length === tool.Routes?.length) return tool;
-
-	// The list of forward auth services also describes the hidden routes.
-	const { AuthServices: _, ...visible } = tool;
-	return { ...visible, Routes: routes };
+	return routes === undefined || routes.length === tool.Routes?.length ? tool : { ...tool, Routes: routes };
 }
 
 /** Removes the containers of the projects whose deployments the caller may not read. */
