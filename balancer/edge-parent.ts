@@ -11,6 +11,12 @@ import { describePorts, routeLines } from "./report/start-lines.ts";
 
 const routePollMs = 1_000;
 
+interface ProxyState {
+	readonly partialErrors: () => readonly PartialFailure[];
+	/** Returns whether HAProxy's file has the ports for HTTP and HTTPS. */
+	readonly hasWebPorts: () => boolean;
+}
+
 /**
  * In the disco-edge image, the container's PID 1 runs HAProxy, so that HAProxy can outlive the balancer. This class is
  * the balancer's end of the message channel to that process (docs/internals/handover.md).
@@ -24,19 +30,14 @@ export class EdgeParent implements ProxyProcess {
 	readonly #start: EdgeStart;
 	readonly #config: RoutesConfig;
 	readonly #dependencies: ComponentDependencies;
-	readonly #partialErrors: () => readonly PartialFailure[];
+	readonly #proxy: ProxyState;
 	#isStarted = false;
 
-	constructor(
-		start: EdgeStart,
-		config: RoutesConfig,
-		dependencies: ComponentDependencies,
-		partialErrors: () => readonly PartialFailure[],
-	) {
+	constructor(start: EdgeStart, config: RoutesConfig, dependencies: ComponentDependencies, proxy: ProxyState) {
 		this.#start = start;
 		this.#config = config;
 		this.#dependencies = dependencies;
-		this.#partialErrors = partialErrors;
+		this.#proxy = proxy;
 		this.exitRequest = waitForParentMessage("exit", dependencies.signal).then((message) => message?.reason);
 	}
 
@@ -54,15 +55,24 @@ export class EdgeParent implements ProxyProcess {
 
 		// An invalid partial disables its routes. During an upgrade, fail instead, so that the previous container keeps
 		// serving them.
-		const [partialError] = this.#partialErrors();
+		const [partialError] = this.#proxy.partialErrors();
 		if (this.#start === "upgrade" && partialError !== undefined)
 			throw new DiscoError("PARTIAL_INVALID", `the partial ${partialError.name} is invalid: ${partialError.reason}`);
 
 		const argv = haproxyCommand({ program, file, master: routePaths(dataDir).master });
-		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: describePorts(this.#config) });
+		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: this.#describePorts() });
 		await Promise.race([waitForParentMessage("haproxy-started", signal), this.exitRequest]);
 		this.#isStarted = true;
 		return undefined;
+	}
+
+	/** Sends the ports to the container's log, after a reload has changed them. */
+	reportPorts(): void {
+		sendToParent({ kind: "ports", ports: this.#describePorts() });
+	}
+
+	#describePorts(): string {
+		return describePorts(this.#config, this.#proxy.hasWebPorts());
 	}
 
 	/** Sends new routes to the container's log until the signal is aborted. */

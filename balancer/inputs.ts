@@ -1,5 +1,8 @@
+import { existsSync, readFileSync } from "node:fs";
+import { readEdgeStart } from "../lib/process/edge-start.ts";
 import type { RouteAddress } from "../lib/routes/index.ts";
 import type { RoutesConfig } from "../template/config/index.ts";
+import { parseBoundPorts } from "../template/haproxy/index.ts";
 import { type Certificates, createCertificates } from "./certificates/index.ts";
 import { type Compiled, compile } from "./compile.ts";
 import type { ComponentDependencies } from "./dependencies.ts";
@@ -10,9 +13,11 @@ import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
 import { buildSnapshot, httpsHosts, type Snapshot, type SnapshotInput } from "./proxy/snapshot.ts";
 import { backendNumbersByKey } from "./routes/table.ts";
 import type { RouteTable } from "./routes/types.ts";
+import { findPortConflict } from "./sources/listeners.ts";
 import { Machine } from "./sources/machine.ts";
 import { usablePartials } from "./sources/partials.ts";
 import { type RouteInput, RouteSources } from "./sources/sources.ts";
+import { WebPorts } from "./sources/web-ports.ts";
 import { sendProbe } from "./traffic/probes/send.ts";
 import { TrafficWatch } from "./traffic/watch.ts";
 
@@ -32,6 +37,8 @@ type RouteResources = Pick<SnapshotInput, "certificates" | "link" | "inside">;
 export class Inputs {
 	readonly sources: RouteSources;
 	readonly machine: Machine;
+	/** Undefined if the ports for HTTP and HTTPS are always open. */
+	readonly webPorts: WebPorts | undefined;
 	readonly certificates: Certificates;
 	readonly link: Link | undefined;
 	/**
@@ -63,8 +70,10 @@ export class Inputs {
 			...dependencies,
 			linkTo: (instance) => this.link?.linkTo(instance),
 		});
+		this.webPorts = createWebPorts(config, dependencies);
 		this.machine = new Machine(config, config.waitsForPorts && !dependencies.passive, {
 			...dependencies,
+			awaitedPorts: this.webPorts === undefined ? "all" : "tcp",
 			onChange() {
 				dependencies.onPartialsChanged();
 				onChange();
@@ -108,6 +117,7 @@ export class Inputs {
 		await Promise.all([
 			this.sources.run(),
 			this.machine.run(signal),
+			this.webPorts?.run(signal),
 			this.link?.run(),
 			this.#internalNames?.run(activity, signal, onChange),
 		]);
@@ -137,22 +147,39 @@ export class Inputs {
 	requestResources(table: RouteTable): RouteResources | undefined {
 		const { passive } = this.#dependencies;
 
+		this.webPorts?.request(table.routes.values(), this.machine.state.partials.files.length > 0);
+
 		// A CA cannot validate a host until the proxy can listen on its ports, so do not order certificates before that.
-		if (!passive && this.machine.hasPorts) this.certificates.setHosts(httpsHosts(table));
+		// Without hosts, the certificates still have work that needs no port, such as ordering wildcards.
+		const hosts = httpsHosts(table);
+		const hasPorts = this.machine.hasPorts && (hosts.size === 0 || !this.hasClosedWebPorts);
+		if (!passive && hasPorts) this.certificates.setHosts(hosts);
 
 		const inside = this.#internalNames?.computeState(table, this.sources.local);
 		// Delay the first render until the ports for internal names have been tested. A file without them would close ports
 		// that the previous HAProxy still serves.
 		if (inside?.isPending && this.#snapshot === undefined) return undefined;
+		// Without this wait, every start with routes would cost a reload.
+		if (this.webPorts?.isPending && !this.#proxy.hasStarted) return undefined;
 
 		const mayWrite = !passive;
 		this.sources.onTableBuilt(table, mayWrite);
 		return { certificates: this.certificates.state(), link: this.link?.state, inside };
 	}
 
+	/** Whether HAProxy does not listen for HTTP and HTTPS, or would not if it started now. */
+	get hasClosedWebPorts(): boolean {
+		if (this.webPorts === undefined) return false;
+		return this.#proxy.hasStarted ? !this.#proxy.hasPort(this.#config.httpPort) : !this.webPorts.isOpen;
+	}
+
 	/** Combines the results of `compileRoutes` and `requestResources` into the desired state. It starts no work. */
 	desiredState({ input, table }: CompiledRoutes, resources: RouteResources): DesiredState {
-		const { state: machine, hasPorts } = this.machine;
+		const { webPorts } = this;
+		const machine = { ...this.machine.state, ...(webPorts?.isOpen === false && { hasClosedWebPorts: true as const }) };
+		// The first HAProxy does not start while a public route waits for its port, so that the health check fails.
+		const isFirstStart = this.#config.waitsForPorts && !this.#proxy.hasStarted;
+		const hasPorts = this.machine.hasPorts && !(isFirstStart && webPorts?.problem !== undefined);
 		const { records, instancesOf } = input;
 
 		const getEjected = (key: string) => this.traffic.ejected(key);
@@ -175,4 +202,21 @@ export class Inputs {
 		const { isLive } = input;
 		return { snapshot, machine, hasPorts, isLive, saved: isLive ? saved : undefined, expiresAtMs: table.expiresAtMs };
 	}
+}
+
+/** Only disco-edge delays its ports, and only if it knows that nothing is served without a route. */
+function createWebPorts(
+	config: RoutesConfig,
+	dependencies: ComponentDependencies & { readonly onChange: () => void },
+): WebPorts | undefined {
+	const { passive, environment } = dependencies;
+	const start = passive ? undefined : readEdgeStart(environment);
+	if (start === undefined || config.byName || environment["DISCO_BALANCER_SOURCE"]) return undefined;
+
+	// The frontend's name also finds the ports if an upgrade changes their numbers.
+	const previous = parseBoundPorts(existsSync(config.file) ? readFileSync(config.file, "utf8") : "");
+	const hadPorts = [...previous].some(([port, { frontend }]) => port === config.httpPort || frontend === "web");
+
+	const findConflict = () => findPortConflict(config, "web");
+	return new WebPorts({ hadPorts, isTakeover: start !== "fresh" }, { ...dependencies, findConflict });
 }

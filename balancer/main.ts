@@ -21,6 +21,7 @@ import type { RecordKeeper } from "./records/keeper.ts";
 import { maintainLocalRoutesFile } from "./report/local-view.ts";
 import { RouteObserver } from "./report/observer.ts";
 import { createSelfRegistration } from "./report/own-service.ts";
+import type { Observations } from "./report/report.ts";
 import { RequestLog } from "./requests/request-log.ts";
 import { type SideJob, SideJobs } from "./side-jobs.ts";
 import { buildBalancerStatus } from "./status.ts";
@@ -42,6 +43,8 @@ export class Balancer implements SessionBalancer {
 	readonly #edge: EdgeParent | undefined;
 	#bans: BanKeeper | undefined;
 	#dnsRecords: RecordKeeper | undefined;
+	/** Whether the last configuration that the proxy has loaded lacks the ports for HTTP and HTTPS. */
+	#hadClosedWebPorts = false;
 	#loops: readonly Promise<void>[] = [];
 
 	/** Wires the components together without starting them. Error: `CONFIG_UNREADABLE`. */
@@ -58,6 +61,7 @@ export class Balancer implements SessionBalancer {
 		const onLoaded = (file: string) => {
 			baseDependencies.onLoaded(file);
 			registerSelf?.();
+			this.#noteWebPorts();
 		};
 		this.#proxy = new ManagedProxy(config, nodeProxyDependencies(config, { ...dependencies, onLoaded }));
 
@@ -84,6 +88,7 @@ export class Balancer implements SessionBalancer {
 			driver: this.#proxy.driver,
 			traffic: this.#inputs.traffic,
 			outage: () => this.#outage()?.Text,
+			closedWebPorts: () => this.#closedWebPorts(),
 			partialFailures: () => this.#proxy.partialFailures,
 			isBehindTlsProxy: config.trustedProxies.length > 0 && config.acme === undefined && !config.certificatesDir,
 			clock,
@@ -93,7 +98,26 @@ export class Balancer implements SessionBalancer {
 
 		// The start mode is set only in the disco-edge image, where PID 1 runs HAProxy.
 		const edgeStart = passive ? undefined : readEdgeStart(environment);
-		this.#edge = edgeStart && new EdgeParent(edgeStart, config, dependencies, () => this.#proxy.partialFailures);
+		const edgeState = {
+			partialErrors: () => this.#proxy.partialFailures,
+			hasWebPorts: () => this.#inputs.webPorts === undefined || this.#proxy.hasPort(config.httpPort),
+		};
+		this.#edge = edgeStart && new EdgeParent(edgeStart, config, dependencies, edgeState);
+	}
+
+	/** Called after each load. If it has opened the ports for HTTP and HTTPS, logs that and orders the certificates. */
+	#noteWebPorts(): void {
+		const hasOpened = this.#hadClosedWebPorts && !this.#inputs.hasClosedWebPorts;
+		this.#hadClosedWebPorts = this.#inputs.hasClosedWebPorts;
+		if (!hasOpened) return;
+
+		this.#edge?.reportPorts();
+		this.#reconciler.inputChanged();
+	}
+
+	#closedWebPorts(): Observations["closedWebPorts"] {
+		if (!this.#inputs.hasClosedWebPorts) return undefined;
+		return this.#inputs.webPorts?.isYielding ? "yielded" : "opening";
 	}
 
 	#desiredState(): DesiredState | undefined {
@@ -263,7 +287,7 @@ export class Balancer implements SessionBalancer {
 	#outage(): ToolProblem | undefined {
 		const { hasPorts, problem } = this.#inputs.machine;
 		if (this.#dependencies.passive) return undefined;
-		const portProblem = hasPorts ? undefined : problem;
+		const portProblem = hasPorts ? this.#inputs.webPorts?.problem : problem;
 		return portProblem ?? this.#proxy.outage;
 	}
 

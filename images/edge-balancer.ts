@@ -105,6 +105,8 @@ async function runBalancer(settings: Settings, stop: AbortSignal): Promise<strin
 	child.on("message", (message: FromBalancer) => {
 		if (message.kind === "start-haproxy" && !stop.aborted) {
 			starting = startHaproxy(message.command, message.ports).catch((error: unknown) => kill(errorMessage(error)));
+		} else if (message.kind === "ports") {
+			log(`serving ${message.ports}`);
 		} else if (message.kind === "routes") {
 			for (const line of formatRoutesLog(message.lines, !hasLoggedRoutes)) log(line);
 			hasLoggedRoutes = true;

@@ -103,7 +103,9 @@ export class ManagedProxy {
 	 * not taken effect; the file is then rendered again even if nothing has changed.
 	 */
 	apply(desired: DesiredState, isRetry: boolean): void {
-		const hasNewPorts = desired.snapshot.inside?.ports.join() !== this.#desired?.snapshot.inside?.ports.join();
+		const hasNewPorts =
+			desired.snapshot.inside?.ports.join() !== this.#desired?.snapshot.inside?.ports.join() ||
+			desired.machine.hasClosedWebPorts !== this.#desired?.machine.hasClosedWebPorts;
 		this.#desired = desired;
 		this.driver?.set(desired.snapshot);
 		if (!desired.hasPorts) return;
@@ -237,6 +239,15 @@ export class ManagedProxy {
 		this.#configState = "loaded";
 		this.#reloadError = undefined;
 		this.#dependencies.onLoaded(this.#config.file);
+	}
+
+	/** Whether the proxy has been started, or is about to be, with a file that has this port. */
+	hasPort(port: number): boolean {
+		return this.#loadedPorts.has(port);
+	}
+
+	get hasStarted(): boolean {
+		return this.#configState !== "unstarted";
 	}
 
 	get reloadError(): string | undefined {

@@ -97,15 +97,17 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 	const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsDir } = config;
 	const { run, socket, map, certificateList, jail, bans } = routePaths(config.dataDir);
 	const { link, inside } = snapshot ?? {};
+	const opensWebPorts = machine?.hasClosedWebPorts !== true;
 	const routes = [...(snapshot?.table.routes.values() ?? [])];
 	const linkServerLines = (backend: keyof Deliveries) =>
 		sectionText({ backend, slots: 0, options: "", servers: link?.deliveries[backend] ?? [] });
 
 	return {
 		Bind: bind.map((address) => (address.includes(":") ? `[${address}]` : address)),
+		OpensWebPorts: opensWebPorts,
 		HTTPPort: httpPort,
 		HTTPSPort: httpsPort,
-		HTTP3: config.http3,
+		HTTP3: config.http3 && opensWebPorts,
 		TLSCiphers: config.tlsCiphers.join(":"),
 		TCPPorts: tcpPorts,
 		TrustedProxies: trustedProxies,

@@ -18,6 +18,7 @@ interface Options {
 	readonly driver: RouteDriver | undefined;
 	/** Returns the reason why no route is served at all, or undefined if the balancer is serving. */
 	readonly outage: () => string | undefined;
+	readonly closedWebPorts: () => Observations["closedWebPorts"];
 	/** Returns the user's template partials that are invalid. */
 	readonly partialFailures: () => readonly PartialFailure[];
 	readonly isBehindTlsProxy: Observations["isBehindTlsProxy"];
@@ -83,9 +84,10 @@ export class RouteObserver {
 		const snapshot = this.#options.snapshot();
 		const outage = this.#options.outage();
 		const partialFailures = this.#options.partialFailures();
+		const closedWebPorts = this.#options.closedWebPorts();
 		if (snapshot === undefined) return [];
 
-		const sources = [snapshot, outage, partialFailures, driver?.version, traffic.version];
+		const sources = [snapshot, outage, closedWebPorts, partialFailures, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
 
 		const observations = {
@@ -93,6 +95,7 @@ export class RouteObserver {
 			reachability: this.reachability,
 			driver,
 			outage,
+			closedWebPorts,
 			partialFailures,
 			isBehindTlsProxy,
 			nowMs: clock.nowMs(),

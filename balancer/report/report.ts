@@ -31,6 +31,8 @@ export interface Observations {
 	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRejection"> | undefined;
 	/** The reason why no route is served at all. */
 	readonly outage: string | undefined;
+	/** Set while HAProxy does not listen for HTTP and HTTPS: it is about to, or leaves the ports to another server. */
+	readonly closedWebPorts?: "opening" | "yielded" | undefined;
 	/** The user's template partials that are invalid. */
 	readonly partialFailures: readonly PartialFailure[];
 	/** Whether a trusted proxy is assumed to end TLS, because this balancer has no source of public certificates. */
@@ -87,7 +89,7 @@ function cachedRouteReport(route: Route, snapshot: Snapshot, observed: Observati
 
 	const facts: unknown[] = [backend, outage, partialFailures, inside?.problems.get(key), traffic.stats(key)];
 	facts.push(snapshot.held.has(number), traffic.failure(key), bypassWarnings(snapshot.table).get(route));
-	facts.push(traffic.failingClients(key));
+	facts.push(traffic.failingClients(key), observed.closedWebPorts);
 	for (const server of backend.servers) facts.push(reachability.connectError(server), traffic.stats(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
@@ -133,6 +135,7 @@ function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observatio
 		isAllDraining ? optionalFinding("no-instance", "all instances are draining or have weight 0", fatal) : [],
 		optionalFinding("invalid", snapshot.inside?.problems.get(key), notFatal),
 		loadingFinding(route, backendName, observed),
+		closedPortsFinding(route, observed),
 		optionalFinding(failureCause, failure?.text, failure?.isDown === true),
 		optionalFinding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
@@ -317,6 +320,18 @@ function loadingFinding({ key, isAvailable }: Route, backend: string, { driver, 
 	if (driver === undefined || outage !== undefined || !isAvailable || driver.hasBackend(backend)) return [];
 	const text = "HAProxy has not loaded the rules of this route; if this persists, check the balancer's log";
 	return optionalFinding("not-loaded", text, !driver.leadsToInstances(key));
+}
+
+/** Returns a finding if a route needs the ports for HTTP and HTTPS, and they are closed. */
+function closedPortsFinding({ address, vacantSinceMs }: Route, { closedWebPorts, outage }: Observations) {
+	const needsPorts = address.scheme !== "tcp" && vacantSinceMs === undefined;
+	if (!needsPorts || closedWebPorts === undefined || outage !== undefined) return [];
+
+	if (closedWebPorts === "opening") return optionalFinding("not-loaded", "HAProxy has not opened its port yet", fatal);
+	// As with the port of a TCP name, the other machines still serve the route.
+	const text =
+		"its port is left to another program; stop that program and restart disco, or set DISCO_HTTP_PORT and DISCO_HTTPS_PORT";
+	return optionalFinding("invalid", text, notFatal);
 }
 
 /** Returns a finding if an entry of the `ROUTE_AUTH` user list could not be used. */

@@ -4,8 +4,11 @@ import type { RoutesConfig } from "../../template/config/index.ts";
 const certificateSources = { file: "from your files", local: "from the local CA", acme: "from ACME" } as const;
 
 /** Describes the balancer's ports, for the log. */
-export function describePorts({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig): string {
+export function describePorts({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig, hasWebPorts: boolean): string {
 	const tcp = tcpPorts.length > 5 ? `${tcpPorts.length} ports` : tcpPorts.join(", ");
+	if (!hasWebPorts)
+		return `${tcp ? `TCP on ${tcp}` : "no sites yet"}; ports ${httpPort} and ${httpsPort} stay closed until a public route has an instance`;
+
 	return `HTTP on port ${httpPort}, HTTPS${http3 ? " and HTTP/3" : ""} on ${httpsPort}${tcp && `, TCP on ${tcp}`}`;
 }
 

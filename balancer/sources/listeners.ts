@@ -4,11 +4,14 @@ import { hostPort } from "../../lib/net/ip-address.ts";
 import { listeningFailure } from "../../lib/node/listening-failure.ts";
 import type { RoutesConfig } from "../../template/config/index.ts";
 
+/** Selects the balancer's ports: those for HTTP and HTTPS, those for TCP routes, or both. */
+export type PortKind = "web" | "tcp" | "all";
+
 /**
  * Returns a problem if another program is using one of the balancer's ports. Other reasons why a port cannot be opened
  * are ignored here, because HAProxy or nginx reports them.
  */
-export async function findPortConflict(config: RoutesConfig): Promise<ToolProblem | undefined> {
+export async function findPortConflict(config: RoutesConfig, kind: PortKind): Promise<ToolProblem | undefined> {
 	const { bind, httpPort, httpsPort, tcpPorts, namesOnly, http3 } = config;
 	const tcpListeners = (namesOnly ? [httpPort] : [httpPort, httpsPort, ...tcpPorts]).map((port) => ({
 		port,
@@ -17,12 +20,16 @@ export async function findPortConflict(config: RoutesConfig): Promise<ToolProble
 	const udpListeners = http3 ? [{ port: httpsPort, isUdp: true }] : [];
 
 	for (const { port, isUdp } of [...tcpListeners, ...udpListeners]) {
+		const isWeb = port === httpPort || port === httpsPort;
+		if (kind === (isWeb ? "tcp" : "web")) continue;
+
+		const variables = isWeb ? "DISCO_HTTP_PORT and DISCO_HTTPS_PORT" : "DISCO_TCP_PORTS";
 		for (const host of bind) {
 			if ((await listeningFailure(host, port, isUdp)) !== "EADDRINUSE") continue;
 			return {
 				Code: "port-in-use",
 				Text: `${isUdp ? "UDP " : ""}port ${port} is in use by another program (${hostPort(host, port)}), so no route is served`,
-				Advice: `find that program with "ss -l${isUdp ? "u" : "t"}np sport = :${port}" and stop it; the balancer then starts automatically`,
+				Advice: `find that program with "ss -l${isUdp ? "u" : "t"}np sport = :${port}" and stop it; the balancer then starts automatically. To keep that program, move the balancer with ${variables}`,
 			};
 		}
 	}

@@ -7,7 +7,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { FileWatch } from "../../lib/node/file-watch.ts";
 import type { RoutesConfig } from "../../template/config/index.ts";
 import { privateNetworks } from "../routes/private-names.ts";
-import { findPortConflict, quicProblem } from "./listeners.ts";
+import { findPortConflict, type PortKind, quicProblem } from "./listeners.ts";
 import { listNginxProxyFiles, type NginxProxyFiles, nginxProxyDirs } from "./nginx-proxy-files.ts";
 import { type PartialDirectory, readPartialDir } from "./partials.ts";
 
@@ -24,6 +24,8 @@ export interface MachineState {
 	/** Whether this process's standard output is a socket. */
 	readonly outputIsSocket: boolean;
 	readonly nginxProxyFiles: NginxProxyFiles;
+	/** Set while disco-edge leaves the ports for HTTP and HTTPS alone. */
+	readonly hasClosedWebPorts?: true;
 }
 
 interface Dependencies {
@@ -31,6 +33,8 @@ interface Dependencies {
 	readonly activity: Activity;
 	readonly log: Logger;
 	readonly onChange: () => void;
+	/** The ports to wait for. The default is all of them. */
+	readonly awaitedPorts?: PortKind;
 }
 
 /**
@@ -73,7 +77,7 @@ export class Machine {
 		if (this.quicProblem !== undefined) this.#deps.log.error(`${this.quicProblem.Text}; ${this.quicProblem.Advice}`);
 
 		while (!this.#hasPorts && !signal.aborted) {
-			this.#setProblem(await findPortConflict(this.#config));
+			this.#setProblem(await findPortConflict(this.#config, this.#deps.awaitedPorts ?? "all"));
 			this.#hasPorts = this.#problem === undefined;
 			if (this.#hasPorts) onChange();
 			else await pause(portPollMs, clock, signal);

@@ -60,6 +60,8 @@ export type FromBalancer =
 	| { readonly kind: "next-containers" }
 	// Asks process 1 to start HAProxy with this command.
 	| { readonly kind: "start-haproxy"; readonly command: HaproxyCommand; readonly ports: string }
+	// Describes HAProxy's ports after a reload has opened those for HTTP and HTTPS.
+	| { readonly kind: "ports"; readonly ports: string }
 	/**
 	 * Contains one line for each route that is new or whose certificate has changed. The first message may have no lines.
 	 */

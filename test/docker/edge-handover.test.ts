@@ -41,10 +41,12 @@ it("logs only the version, the ports, the routes and the next command", async ()
 	await waitForLog(machine, "disco", "route echo.test -> echo, certificate from the local CA until");
 	await waitForLog(machine, "disco", "next:");
 	const lines = (await machine.logs()).trim().split("\n");
-	expect(lines.filter((line) => !/^disco-edge: (route echo|no routes yet)/.test(line))).toEqual([
-		expect.stringMatching(/^disco-edge: version \S+ on a single machine; the data is in the volume at \/data$/),
-		"disco-edge: serving HTTP on port 80, HTTPS on 443",
+	// The ports open with the route, which can come before or after the first report.
+	const lasting = lines.filter((line) => !/^disco-edge: (route echo|no routes yet|serving no sites yet)/.test(line));
+	expect(lasting.sort()).toEqual([
 		"disco-edge: next: docker exec disco disco routes",
+		"disco-edge: serving HTTP on port 80, HTTPS on 443",
+		expect.stringMatching(/^disco-edge: version \S+ on a single machine; the data is in the volume at \/data$/),
 	]);
 }, 120_000);
 

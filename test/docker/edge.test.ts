@@ -151,3 +151,25 @@ it("is unhealthy while another program has port 80", async () => {
 	other.close();
 	await eventually("the shop is back", async () => (await visit()) === shop, 60_000);
 }, 180_000);
+
+it("leaves ports 80 and 443 to the machine's own web server until a public route has an instance", async () => {
+	await machine.remove("edge-shop");
+	const other = createServer((_, response) => response.writeHead(204).end());
+	const startOther = () => once(other.listen(80, "0.0.0.0"), "listening");
+	onTestFinished(() => void other.close());
+
+	await machine.start();
+	await eventually("HAProxy runs", async () => (await machine.logs()).includes("serving no sites yet"), 60_000);
+	await eventually("it is healthy", async () => (await health()) === "0 ok");
+	expect(await succeed("ss", ["-Hlntu"])).not.toMatch(/:(80|443)\s/);
+	await startOther();
+
+	shop = await machine.run("edge-shop", "-e", "SERVICE_5000_ROUTE=shop.test,http://plain.test");
+	const readStatus = async () => (await outcome("docker", ["exec", "disco", "disco", "status"])).stdout;
+	await eventually("the status names the variable", async () => (await readStatus()).includes("DISCO_HTTP_PORT"));
+	expect(await visit()).toBe("204");
+
+	other.close();
+	await machine.answers("shop.test", shop);
+	expect(await machine.logs()).toContain("disco-edge: serving HTTP on port 80, HTTPS on 443");
+}, 180_000);

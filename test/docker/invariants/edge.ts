@@ -11,6 +11,9 @@ import { waitForLog } from "../edge-upgrade.ts";
 /** The balancer looks for held requests up to this long before HAProxy begins the reload. */
 const reloadLeadMs = 600;
 
+/** Begins the line that each new HAProxy causes, with or without the ports for HTTP and HTTPS. */
+const serving = "disco-edge: serving ";
+
 const processes = { balancer: /disco-template\.js balancer/, agent: /disco\.js cluster/, HAProxy: /haproxy.* -W / };
 
 const timeOf = (logLine: string) => Date.parse(logLine.split(" ")[0] ?? "");
@@ -30,7 +33,7 @@ export class Edge {
 		await succeed("mount", ["-t", "tmpfs", "-o", "size=4g,mode=755", "disco-volume", this.volume]);
 		await this.machine.docker("network", "create", "second");
 		await this.#run(image, ...words);
-		await waitForLog(this.machine, "disco", "serving HTTP");
+		await waitForLog(this.machine, "disco", serving);
 	}
 
 	async #run(...words: readonly string[]): Promise<void> {
@@ -58,9 +61,9 @@ export class Edge {
 
 	/** Runs `work`, and waits until a new HAProxy is serving. */
 	async restarting(work: () => Promise<unknown>): Promise<void> {
-		const count = (await this.machine.logs()).split("serving HTTP").length;
+		const count = (await this.machine.logs()).split(serving).length;
 		await work();
-		await waitForLog(this.machine, "disco", "serving HTTP", count);
+		await waitForLog(this.machine, "disco", serving, count);
 	}
 
 	async #logLines(): Promise<readonly string[]> {

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect } from "vitest";
+import { waitForLog } from "../edge-upgrade.ts";
 import { type Event, edgeEvents } from "./events.ts";
 import type { Model, Replica } from "./model.ts";
 import { image, type System } from "./system.ts";
@@ -11,6 +12,8 @@ export async function startSites(system: System): Promise<void> {
 	for (const [at, site] of ["shop", "shop", "admin", "admin", "blog"].entries()) {
 		await system.addSite({ site, machine: at % system.edges.length, isProtected: site === "admin" });
 	}
+	// The first route opens the ports.
+	for (const { machine } of system.edges) await waitForLog(machine, "disco", "serving HTTP");
 	await system.settled();
 	await system.judge();
 }
