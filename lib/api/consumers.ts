@@ -143,6 +143,11 @@ export interface ComposeContainer {
 	readonly Settings: string;
 	/** When it was created, by its machine's clock, in milliseconds since the Unix epoch. */
 	readonly CreatedMs: number;
+	/**
+	 * Up to five of its services that another project on the machine provides too, with the same tags and Meta.
+	 * Registrators and agents up to 0.9.0 do not pass this field on.
+	 */
+	readonly SharedNames?: readonly string[];
 }
 
 /** The body of `PUT /v1/disco/announce`, with which a tool reports its state. */

@@ -1,6 +1,7 @@
 import type { Container } from "../docker/container.ts";
 import { buildService } from "./build-service.ts";
 import { diagnose, explainNoServices } from "./diagnose.ts";
+import { metadataValue } from "./metadata.ts";
 import { nameServices } from "./name-services.ts";
 import { type MappingOptions, optionsForContainer } from "./options.ts";
 import type { WantedService } from "./registration.ts";
@@ -15,6 +16,8 @@ export interface MappingResult {
 	readonly services: readonly WantedService[];
 	/** Warnings about settings that were dropped or look wrong. Each includes the container's name. */
 	readonly warnings: readonly string[];
+	/** The IDs of the services whose name is set explicitly. Undefined if there is none. */
+	readonly namedIds?: readonly string[];
 	/** A message that says why the container has no services. Undefined if it has some. */
 	readonly skipped?: string;
 	/** Set if `-only` or `-exclude` leaves the container to another registrator. */
@@ -51,7 +54,9 @@ export function servicesFromContainer(
 	const problems = [...failures, ...diagnose(container, settings, ports, built, options)];
 	const warnings = problems.map((text) => `container ${container.name}: ${text}`);
 	if (built.length === 0) return { ...skip(container, explainNoServices(container, ports, refusals)), warnings };
-	return { services: built.map(({ service }) => service), warnings };
+
+	const namedIds = built.flatMap(({ id, metadata }) => (metadataValue(metadata, "name") === undefined ? [] : id));
+	return { services: built.map(({ service }) => service), warnings, ...(namedIds.length > 0 && { namedIds }) };
 }
 
 /**

@@ -113,7 +113,15 @@ const changeBody = objectOf(
 );
 
 const containerBody = objectOf(
-	{ Name: text, Project: text, Service: text, Image: text, Settings: text, CreatedMs: integer },
+	{
+		Name: text,
+		Project: text,
+		Service: text,
+		Image: text,
+		Settings: text,
+		CreatedMs: integer,
+		SharedNames: listOf(text),
+	},
 	{ ignoreUnknown: true },
 );
 
@@ -306,6 +314,7 @@ function toComposeContainer(input: ReturnType<typeof containerBody>): ComposeCon
 		Image: truncateText(input.Image),
 		Settings: truncateText(input.Settings),
 		CreatedMs: input.CreatedMs ?? 0,
+		...(input.SharedNames && { SharedNames: input.SharedNames.slice(0, problemsMax).map(truncateText) }),
 	};
 }
 
