@@ -49,6 +49,16 @@ test.each(["dash", "BusyBox"])("with %s, a reload ends the previous HAProxy", as
 	expect(isAlive(second)).toBe(true);
 });
 
+test.each(["dash", "BusyBox"])("with %s, a reload finds its own HAProxy without the pid file", async (shell) => {
+	const [{ cwd, reload }, neighbour] = [await prepare(shell), await prepare(shell)];
+	const [first, other] = [await reload(), await neighbour.reload()];
+	rmSync(join(cwd, "haproxy.pid"));
+
+	const second = await reload();
+	await eventually("the end of the first HAProxy", () => !isAlive(first));
+	expect([second, other].map(isAlive)).toEqual([true, true]);
+});
+
 test("a reload succeeds if the previous HAProxy ends while the new one starts", async () => {
 	const { bin, reload } = await prepare("dash");
 	const first = await reload();

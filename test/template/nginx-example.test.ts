@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -208,6 +208,16 @@ test("the script reloads with BusyBox, and with a pid file that the template nam
 
 	expect([await site.ask(), await site.ask(), await site.ask()]).toEqual(["b", "b", "b"]);
 	expect(site.read("own name.pid")).toBe(master);
+});
+
+test("the script finds its nginx after its own files were deleted", async () => {
+	const site = prepare();
+	await serve(site);
+	const master = site.read("nginx.pid");
+	for (const name of ["pid", "log", "local.conf", "conf.main", "conf.loaded"]) rmSync(site.path(`nginx.${name}`));
+
+	expect(await reload(site)).toMatchObject({ exitCode: 0 });
+	expect(site.read("nginx.pid")).toBe(master);
 });
 
 test("the script signals neither another program nor another nginx with the saved process ID", async () => {
