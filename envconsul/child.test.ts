@@ -13,7 +13,7 @@ test("a program that is deleted just after its start is not mistaken for a shell
 	const variables = new Map([["PATH", directory]]);
 	const path = process.env["PATH"];
 
-	const starting = startChild({ command, variables, path, scope: "child", clock: nodeClock });
+	const starting = startChild({ command, variables, path, scope: "child", clock: nodeClock }, () => {});
 	rmSync(join(directory, "app"));
 	const child = await starting;
 	await child.ended;

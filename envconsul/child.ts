@@ -2,8 +2,10 @@ import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { type Invocation, toInvocation } from "../lib/process/command.ts";
 import { waitForGroupExit } from "../lib/process/group.ts";
+import { isProcessOne } from "../lib/process/process-one.ts";
 import { findCommandProblem, findStartProblem, startAdvice } from "../lib/process/start-failure.ts";
 import { type ChildExitStatus, type StopScope, SupervisedProgram } from "../lib/process/supervisor.ts";
+import { startWatchdog } from "../lib/process/watchdog.ts";
 import type { Command } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import { buildExecution } from "./exec-arguments.ts";
@@ -86,13 +88,20 @@ function shellSearchPath(variables: Variables): string | undefined {
 }
 
 /** Starts the main command. Errors: those of `startProgram`. */
-export async function startChild(options: StartOptions): Promise<Child> {
+export async function startChild(options: StartOptions, onUnguarded: (error: Error) => void): Promise<Child> {
 	const { command, scope, clock } = options;
 	const name = commandInvocation(command).program;
 	const isFile = findStartProblem(name, shellSearchPath(options.variables)) === undefined;
 	const program = await startProgram(options);
 
+	// If disco-env is killed, the command would keep its variables and its port unnoticed. The kernel already ends
+	// everything with a container's first process.
+	const isGuarded = scope === "tree" && !isProcessOne();
+	const target = commandInvocation(command).shell ? -program.pid : program.pid;
+	const release = isGuarded ? startWatchdog(target, command.killTimeoutMs, onUnguarded) : undefined;
+
 	const ended = program.exited.then(async (exit) => {
+		release?.();
 		await program.cleanUp();
 
 		// Give the background jobs of a shell command time to finish their work.

@@ -248,7 +248,9 @@ class ChildRunner implements Runner {
 		const defaultScope = once ? "descendants" : "tree";
 		const scope = compat ? "child" : defaultScope;
 
-		const child = await this.#startDespiteShortage(() => startChild({ command, variables, path, scope, clock }));
+		const onUnguarded = ({ message }: Error) => logger.warn(`the command will outlive a killed disco-env: ${message}`);
+		const start = () => startChild({ command, variables, path, scope, clock }, onUnguarded);
+		const child = await this.#startDespiteShortage(start);
 		if (child === undefined) return;
 		this.#child = child;
 		this.#counts.starts++;

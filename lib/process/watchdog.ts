@@ -27,5 +27,10 @@ export function startWatchdog(target: number, killTimeoutMs: number, onError: (e
 	// Without a free descriptor, the shell has no streams.
 	shell.stdin?.on("error", onError);
 
-	return () => shell.stdin?.end("\n");
+	// A service manager may have stopped the shell together with the child, which is no error.
+	return () =>
+		shell.stdin
+			?.off("error", onError)
+			.on("error", () => {})
+			.end("\n");
 }

@@ -350,6 +350,16 @@ describe("functions that only disco-env has", () => {
 		return Math.max(0, ...these.map(({ what }) => (what === "end" ? ++down : --down)));
 	}
 
+	test("the program stops if disco-env is killed", async () => {
+		await agent.client.kv.put("app/A", "1");
+		const program = start(["-prefix", "app", ...childWords()]);
+		await seen("start", 1);
+		await eventually("the log line", () => program.output().includes("started"));
+
+		program.child.kill("SIGKILL");
+		expect(await seen("end", 1)).toMatchObject({ A: "1" });
+	});
+
 	test("rolling: a typo stays on one program, and its fix reaches the others after that one is gone", async () => {
 		await agent.client.kv.put("app/A", "1");
 		const fleet = await startFleet(3);
