@@ -1,4 +1,5 @@
 import { uptime } from "node:os";
+import { errorMessage } from "../../lib/errors.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
 import { readEdgeStart } from "../../lib/process/edge-start.ts";
 import { compatProbes, createCheckSchedule, probes, probesWithAgentTls } from "../checks/index.ts";
@@ -22,6 +23,8 @@ import type { OwnDatacenter } from "./own-datacenter.ts";
 
 /** Limits how long startup waits for the node's first registration. */
 const firstSyncMsMax = 5_000;
+/** Gives the leader time to finish a restore. If a sync fails even then, the periodic one follows. */
+const restoreSyncMs = 2_000;
 
 /**
  * Reads the stored registrations, and decides which restored container services can be trusted without confirmation.
@@ -98,6 +101,15 @@ export async function openLocalAgent(
 			() =>
 				applyDefinitions(local, definitions, { dropApi: config.compat && config.dev }),
 	);
+
+	// A snapshot has the containers of its time, whose addresses may now belong to others.
+	const compareSoon = () => {
+		const timer = context.clock.after(restoreSyncMs, () => {
+			local.compare().catch((error: unknown) => context.logger.debug(`cannot sync yet: ${errorMessage(error)}`));
+		});
+		opened.push(() => timer.cancel());
+	};
+	if (!config.compat) server?.engine.store.observe({ onRestored: compareSoon });
 
 	// A single server becomes the leader immediately, so it can sync with the catalog before startup ends.
 	if (server?.cluster.standsAlone() === true) {
