@@ -79,7 +79,8 @@ function rejectionProblems([first, ...others]: readonly string[]): readonly Tool
 		{
 			Code: "registration-refused",
 			Text: others.length === 0 ? first : `${first} (and ${others.length} more)`,
-			Advice: "Correct the container's SERVICE_* variables, or the permissions of the registrator's token",
+			Advice:
+				"Correct the container's SERVICE_* variables, the permissions of the registrator's token, or the agent's disk",
 		},
 	];
 }
