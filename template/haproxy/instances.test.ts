@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { ServiceInstanceRecord } from "../dependencies/index.ts";
-import { selectInstances } from "./instances.ts";
+import { describeLeftOut, selectInstances } from "./instances.ts";
 
 const record = (ID: string, more: Partial<ServiceInstanceRecord> = {}) =>
 	({
@@ -21,8 +21,8 @@ describe("the instances of a backend", () => {
 	])("leaves out an instance with %s, and names it", (_what, bad, reason) => {
 		const { instances, leftOut } = selectInstances([record("good"), record("bad\nserver", bad), record("also-good")]);
 		expect(instances.map(({ label }) => label)).toEqual(["good", "also-good"]);
-		expect(leftOut).toEqual([expect.stringMatching(reason)]);
-		expect(leftOut[0]).toMatch(/^service "bad\\nserver" on node "n1" is left out: /);
+		expect(leftOut.map(describeLeftOut)).toEqual([expect.stringMatching(reason)]);
+		expect(leftOut.map(describeLeftOut)[0]).toMatch(/^service "bad\\nserver" on node "n1" is left out: /);
 	});
 
 	it("have valid and unique names", () => {

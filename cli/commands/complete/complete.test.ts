@@ -19,7 +19,7 @@ it.each([
 	["kv get -- -", ["-dash"]],
 	["kv put a ", []],
 	["kv cp a ", ["key"]],
-	["services ", ["deregister", "list", "register", "service"]],
+	["services ", ["deregister", "list", "register", "weight", "service"]],
 	["services api ", []],
 	["services deregister -id ", ["id"]],
 	["services deregister -token=T -id=i", ["-id=idT"]],
