@@ -70,7 +70,7 @@ export class Inputs {
 			...dependencies,
 			linkTo: (instance) => this.link?.linkTo(instance),
 		});
-		this.webPorts = createWebPorts(config, dependencies);
+		this.webPorts = createWebPorts(config, proxy, dependencies);
 		this.machine = new Machine(config, config.waitsForPorts && !dependencies.passive, {
 			...dependencies,
 			awaitedPorts: this.webPorts === undefined ? "all" : "tcp",
@@ -155,7 +155,8 @@ export class Inputs {
 		const hasPorts = this.machine.hasPorts && (hosts.size === 0 || !this.hasClosedWebPorts);
 		if (!passive && hasPorts) this.certificates.setHosts(hosts);
 
-		const inside = this.#internalNames?.computeState(table, this.sources.local);
+		const reservedPort = this.hasClosedWebPorts ? this.#config.httpPort : undefined;
+		const inside = this.#internalNames?.computeState(table, this.sources.local, reservedPort);
 		// Delay the first render until the ports for internal names have been tested. A file without them would close ports
 		// that the previous HAProxy still serves.
 		if (inside?.isPending && this.#snapshot === undefined) return undefined;
@@ -207,6 +208,7 @@ export class Inputs {
 /** Only disco-edge delays its ports, and only if it knows that nothing is served without a route. */
 function createWebPorts(
 	config: RoutesConfig,
+	proxy: { hasPort(port: number): boolean },
 	dependencies: ComponentDependencies & { readonly onChange: () => void },
 ): WebPorts | undefined {
 	const { passive, environment } = dependencies;
@@ -217,6 +219,7 @@ function createWebPorts(
 	const previous = parseBoundPorts(existsSync(config.file) ? readFileSync(config.file, "utf8") : "");
 	const hadPorts = [...previous].some(([port, { frontend }]) => port === config.httpPort || frontend === "web");
 
-	const findConflict = () => findPortConflict(config, "web");
+	// HAProxy itself may have the port for HTTPS, for a name such as `tcp://vault.internal:443`.
+	const findConflict = () => findPortConflict(config, "web", (port) => proxy.hasPort(port));
 	return new WebPorts({ hadPorts, isTakeover: start !== "fresh" }, { ...dependencies, findConflict });
 }

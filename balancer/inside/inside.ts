@@ -51,9 +51,9 @@ export class InternalNames {
 
 	/**
 	 * Computes the state for a route table, and schedules a test of any new ports. Returns undefined if no route is
-	 * restricted to certain callers.
+	 * restricted to certain callers. `reservedPort` is the port for HTTP, while that is not open yet.
 	 */
-	computeState(table: RouteTable, local: LocalView | undefined): InternalNamesState | undefined {
+	computeState(table: RouteTable, local: LocalView | undefined, reservedPort?: number): InternalNamesState | undefined {
 		// A route's scope is the Compose project in which its name is valid. Only routes with `ROUTE_CALLERS` have one.
 		const scopedRoutes = [...table.routes.values()].filter(({ address }) => address.scope !== undefined);
 		const { gateway = "", callers = [] } = local ?? {};
@@ -61,6 +61,7 @@ export class InternalNames {
 		const tcpRoutes = scopedRoutes.filter(({ address }) => address.scheme === "tcp");
 		const tcpPorts = [...new Set(tcpRoutes.map(({ address }) => address.port))].sort((a, b) => a - b);
 		const requiredPorts = new Set(gateway === "" ? [] : tcpPorts.slice(0, portsMax));
+		if (reservedPort !== undefined) requiredPorts.delete(reservedPort);
 		this.#listeners = [...requiredPorts].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
 		if (scopedRoutes.length === 0) return undefined;
 
@@ -76,7 +77,8 @@ export class InternalNames {
 
 		for (const { key, address } of tcpRoutes) {
 			const problem = requiredPorts.has(address.port) ? this.#ports.getProblem(`inside_${address.port}`) : skipReason;
-			if (problem !== undefined) problems.set(key, `its port cannot be opened: ${problem}`);
+			const reason = address.port === reservedPort ? "the routes for HTTP use it" : problem;
+			if (reason !== undefined) problems.set(key, `its port cannot be opened: ${reason}`);
 		}
 
 		if (local === undefined)

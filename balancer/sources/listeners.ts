@@ -11,7 +11,11 @@ export type PortKind = "web" | "tcp" | "all";
  * Returns a problem if another program is using one of the balancer's ports. Other reasons why a port cannot be opened
  * are ignored here, because HAProxy or nginx reports them.
  */
-export async function findPortConflict(config: RoutesConfig, kind: PortKind): Promise<ToolProblem | undefined> {
+export async function findPortConflict(
+	config: RoutesConfig,
+	kind: PortKind,
+	isOwn = (_port: number) => false,
+): Promise<ToolProblem | undefined> {
 	const { bind, httpPort, httpsPort, tcpPorts, namesOnly, http3 } = config;
 	const tcpListeners = (namesOnly ? [httpPort] : [httpPort, httpsPort, ...tcpPorts]).map((port) => ({
 		port,
@@ -21,7 +25,7 @@ export async function findPortConflict(config: RoutesConfig, kind: PortKind): Pr
 
 	for (const { port, isUdp } of [...tcpListeners, ...udpListeners]) {
 		const isWeb = port === httpPort || port === httpsPort;
-		if (kind === (isWeb ? "tcp" : "web")) continue;
+		if (kind === (isWeb ? "tcp" : "web") || (!isUdp && isOwn(port))) continue;
 
 		const variables = isWeb ? "DISCO_HTTP_PORT and DISCO_HTTPS_PORT" : "DISCO_TCP_PORTS";
 		for (const host of bind) {

@@ -173,3 +173,17 @@ it("leaves ports 80 and 443 to the machine's own web server until a public route
 	await machine.answers("shop.test", shop);
 	expect(await machine.logs()).toContain("disco-edge: serving HTTP on port 80, HTTPS on 443");
 }, 180_000);
+
+it("opens ports 80 and 443 although internal names have asked for them first", async () => {
+	await machine.remove("edge-shop");
+	await machine.start();
+	onTestFinished(async () => void (await machine.docker("rm", "-f", "edge-vault")));
+	const labels = ["project=own", "service=vault"].flatMap((label) => ["-l", `com.docker.compose.${label}`]);
+	const routes = "SERVICE_5000_ROUTE=tcp://vault.internal:443,tcp://vault.internal:80";
+	await machine.run("edge-vault", ...labels, "-e", routes);
+	await eventually("the internal name's port", async () => /:443\s/.test(await succeed("ss", ["-Hlnt"])), 60_000);
+
+	shop = await machine.run("edge-shop", "-e", "SERVICE_5000_ROUTE=shop.test,http://plain.test");
+	await machine.answers("shop.test", shop);
+	expect(await visit()).toBe(shop);
+}, 180_000);
