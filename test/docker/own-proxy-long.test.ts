@@ -132,6 +132,7 @@ describe("the distribution's nginx", () => {
 
 		writeFileSync(site, sites);
 		await follow(nginxHeading);
+		await follow(nginxHeading, 1);
 		await machine.shows(askApi, "api-host");
 
 		await runContainer("second", "-e SERVICE_5000_NAME=api");
@@ -152,12 +153,12 @@ describe("the distribution's nginx", () => {
 
 	it("keeps a valid file if the template loses an upstream that a site uses", async () => {
 		await machine.run(`sed -i 's/^upstream api /upstream gone /' ${template}`);
-		await follow(nginxHeading, 1);
+		await follow(nginxHeading, 2);
 		await machine.shows("journalctl -u disco-upstreams", 'host not found in upstream "api"');
 		await machine.shows("nginx -t");
 
 		await machine.run(`sed -i 's/^upstream gone /upstream api /' ${template}`);
-		await follow(nginxHeading, 1);
+		await follow(nginxHeading, 2);
 		await machine.shows("disco status");
 	});
 

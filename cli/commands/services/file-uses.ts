@@ -45,7 +45,9 @@ function judge(
 
 	const mismatches = uses.map((use) => findMismatch(use, entry) ?? findDistance(use, node, entry));
 	const refusal = LeftOut.find(({ Node, ID }) => Node === entry.Node.Node && ID === entry.Service.ID)?.Reason;
-	const reason = mismatches.includes(undefined) ? refusal : mismatches[0];
+	// The file only sees port 0, and not its cause.
+	const ownReason = refusal && (findDistance({ Statuses: "passing" }, node, entry) ?? refusal);
+	const reason = mismatches.includes(undefined) ? ownReason : mismatches[0];
 	if (reason !== undefined) return { State: "left out", Reason: reason };
 
 	const isComplete = LeftOut.length < leftOutMax;
@@ -56,7 +58,7 @@ function judge(
 
 /** Returns why the agent of a node leaves out another machine's container, which it does for passing instances. */
 function findDistance(
-	{ Statuses = "passing" }: Use,
+	{ Statuses = "passing" }: Pick<Use, "Statuses">,
 	node: string,
 	{ Node, Service }: ServiceEntry,
 ): string | undefined {

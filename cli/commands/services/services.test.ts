@@ -151,14 +151,21 @@ api-1     healthy  n1    10.0.0.1:80  prod
 `);
 });
 
-it("says that only the files on its own machine use an unpublished container", () => {
-	const Files = [{ Destination: "a.cfg", State: "rendered", Uses: [{ Kind: "service", Name: "api" }], LeftOut: [] }];
-	const tools = ["n1", "n2"].map((Node) => ({ Host: Node, Node, Files })) as never;
-	const { Service, ...rest } = entry("api-1", "passing");
-	const TaggedAddresses = { disco_local: { Address: "172.17.0.2", Port: 80 } };
+it.each(["passing", "passing,warning"])(
+	"says that only its own machine's files use an unpublished container (%s)",
+	(Statuses) => {
+		const file = { Destination: "a.cfg", State: "rendered", Uses: [{ Kind: "service", Name: "api", Statuses }] };
+		const refusals = Statuses === "passing" ? [] : [{ Node: "n1", ID: "api-1", Reason: "its port is 0" }];
+		const tools = [
+			{ Host: "n1", Node: "n1", Files: [{ ...file, LeftOut: [] }] },
+			{ Host: "n2", Node: "n2", Files: [{ ...file, LeftOut: refusals }] },
+		] as never;
+		const { Service, ...rest } = entry("api-1", "passing");
+		const TaggedAddresses = { disco_local: { Address: "172.17.0.2", Port: 80 } };
 
-	expect(listInstances([{ ...rest, Service: { ...Service, TaggedAddresses } }], tools)[0]?.Files).toMatchObject([
-		{ Host: "n1", State: "used" },
-		{ Host: "n2", State: "left out", Reason: "its port is not published, so it can be reached only on n1" },
-	]);
-});
+		expect(listInstances([{ ...rest, Service: { ...Service, TaggedAddresses } }], tools)[0]?.Files).toMatchObject([
+			{ Host: "n1", State: "used" },
+			{ Host: "n2", State: "left out", Reason: "its port is not published, so it can be reached only on n1" },
+		]);
+	},
+);
