@@ -32,10 +32,11 @@ export const members = simpleCommand({
 		const json = wantsJson(values.format);
 		const statusPattern = parseStatusPattern(values.status ?? ".*");
 
-		const query = { wan: values.wan === true ? "1" : undefined, filter: values.filter };
+		const options = values.filter === undefined ? {} : { filter: values.filter };
+		const query = { wan: values.wan === true ? "1" : undefined };
 		const hasStatus = (member: AgentMember) => statusPattern.test(statusNames[member.Status] ?? "none");
 		const all = await withClient(values, io, async (client, _read, hidden) => {
-			const response = await readJson<readonly AgentMember[] | null>(client, "/v1/agent/members", {}, query);
+			const response = await readJson<readonly AgentMember[] | null>(client, "/v1/agent/members", options, query);
 			// An agent that is not in the WAN pool returns null.
 			const members = response.value ?? [];
 			if (!members.some(hasStatus)) await hidden.refuse(response, allNodes);
