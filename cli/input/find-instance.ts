@@ -25,6 +25,8 @@ export async function findInstanceByName(client: Client, name: string): Promise<
 	const ofContainer = services.filter(({ Meta }) => ownName && Meta?.[containerKey]?.split(":").at(-1) === ownName);
 	const [service, ...others] = withId.length > 0 ? withId : ofContainer;
 
+	if (entry === undefined && namedNode !== undefined)
+		throw new DiscoError("SERVICE_UNKNOWN", oneLine(`no node "${namedNode}" is visible; "disco members" lists them`));
 	if (entry === undefined) throw await unknownServiceError(client, name);
 	if (service === undefined) {
 		const text = `node "${node}" has no instance "${name}"; "disco services NAME" lists the instances of a service`;

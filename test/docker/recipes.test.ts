@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { chromium, type Page } from "playwright-core";
@@ -134,7 +135,7 @@ it("a canary gets a tenth of the requests, and then half of them, also after its
 		count;
 	expect(Math.abs((await percentOf(2_000)) - 10)).toBeLessThanOrEqual(2);
 
-	await recipe.follow("Change the share");
+	await recipe.run(recipe.block("bash", "Change the share").replace("@m1", `@${hostname()}`));
 	await recipe.run("docker compose restart canary");
 	await eventually("half of the requests", async () => Math.abs((await percentOf(200)) - 50) <= 2);
 	await recipe.follow("Go back");
