@@ -2,7 +2,7 @@ import { type Clock, pause } from "../lib/env/index.ts";
 import { HttpStatusError, isClientError } from "./errors.ts";
 import type { Requester } from "./http/request.ts";
 
-/** How often an agent that is away is asked. */
+/** The time between two probes of an unreachable agent. */
 export const probeIntervalMs = 2_000;
 const probeTimeoutMs = 5_000;
 

@@ -15,7 +15,7 @@ export interface TtlState {
 	readonly expiresAtMs: number;
 }
 
-/** What an operator has set for an instance of a container. */
+/** The weight and the maintenance that an operator has set for a container's instance. */
 export interface Override {
 	readonly key: string;
 	/** A newer record has a higher number. */

@@ -20,6 +20,7 @@ describe("commands", () => {
 		await expect(runCommand(command, { environment, timeoutMs: 5_000 })).rejects.toThrow(message);
 	});
 
+	// The test depends on how Linux limits descriptors.
 	it.skipIf(process.platform !== "linux").for([false, true])(
 		"without a free descriptor, a command counts as not started (capture: %s)",
 		(capture) => {

@@ -6,12 +6,15 @@ import { spawn } from "node:child_process";
  * seconds.
  */
 const script = `read -r released && exit
-kill -TERM "$1" 2>/dev/null || exit 0
+tree() { echo "$1"; for child in $(cat /proc/"$1"/task/*/children 2>/dev/null); do tree "$child"; done; }
+targets=$(tree "$1")
+kill -0 "$1" 2>/dev/null || exit 0
+kill -TERM $targets 2>/dev/null
 sleep "$2"
-kill -KILL "$1" 2>/dev/null`;
+kill -KILL $targets 2>/dev/null`;
 
 /**
- * Starts a shell that stops a child if this process dies without being able to do so itself, for example after
+ * Starts a shell that stops a child, and on Linux its descendants, if this process is killed, for example by
  * `kill -9`. `target` is a process ID, or a negated process group ID. Returns a function to call once the child has
  * exited.
  */

@@ -350,9 +350,12 @@ describe("functions that only disco-env has", () => {
 		return Math.max(0, ...these.map(({ what }) => (what === "end" ? ++down : --down)));
 	}
 
-	test("the program stops if disco-env is killed", async () => {
+	const script = join(dir, "start.sh");
+	writeFileSync(script, '#!/bin/sh\n"$@"\nexit\n', { mode: 0o755 });
+
+	test.for([[], [script]])("the program stops if disco-env is killed (start script: %j)", async (words) => {
 		await agent.client.kv.put("app/A", "1");
-		const program = start(["-prefix", "app", ...childWords()]);
+		const program = start(["-prefix", "app", ...words, ...childWords()]);
 		await seen("start", 1);
 		await eventually("the log line", () => program.output().includes("started"));
 

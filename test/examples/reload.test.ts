@@ -59,6 +59,15 @@ test.each(["dash", "BusyBox"])("with %s, a reload finds its own HAProxy without 
 	expect([second, other].map(isAlive)).toEqual([true, true]);
 });
 
+test("a reload finds the previous HAProxy if the pid file is empty", async () => {
+	const { cwd, reload } = await prepare("dash");
+	const first = await reload();
+	writeFileSync(join(cwd, "haproxy.pid"), "");
+
+	await reload();
+	await eventually("the end of the first HAProxy", () => !isAlive(first));
+});
+
 test("a reload succeeds if the previous HAProxy ends while the new one starts", async () => {
 	const { bin, reload } = await prepare("dash");
 	const first = await reload();
