@@ -1,0 +1,126 @@
+import { afterAll, beforeEach, expect, test, vi } from "vitest";
+import type { Revision } from "../../../api/keys.ts";
+import type { Action } from "../../../components/action.tsx";
+import { findProperty, stubAgent, stubBrowser, textOf } from "../../../testing/fake-browser.ts";
+
+stubBrowser();
+afterAll(() => vi.unstubAllGlobals());
+const { DialogHost } = await import("../../../components/dialog.tsx");
+const { Notices, notify } = await import("../../../components/notices.tsx");
+const actions = await import("./editor-actions.tsx");
+
+beforeEach(() => notify(""));
+
+const dialog = () => findProperty(DialogHost(), "action") as Action;
+const notice = () => textOf(Notices());
+
+const bytes = new TextEncoder().encode("old");
+const current = { key: "a", bytes, flags: "0", index: 7, createdAt: 3, session: undefined };
+const revision = (Index: number, Deleted = false) => ({ Key: "a", Index, Deleted, Flags: 0, Value: btoa("old") });
+const noChanges = { Index: 0, New: [], Changed: [], Equal: [], Deleted: [] };
+
+/** An agent that answers each write with `result`. Returns a function that lists the writes with their `cas`. */
+function agentThatAnswers(result: boolean, history: readonly object[] = []): () => string[] {
+	const requests = stubAgent(({ method, url }) => {
+		if (method !== "GET") return result;
+		return url.pathname.startsWith("/v1/kv-history/") ? history : [];
+	});
+	return () =>
+		requests
+			.filter(({ method }) => method !== "GET")
+			.map(({ method, url }) => `${method} ${url.pathname} ${url.searchParams.get("cas")}`);
+}
+
+const restore = (over: typeof current | null) => async () =>
+	actions.confirmRestore({ Key: "a", bytes, flags: "0" } as Revision, over, () => {});
+const undo = () => actions.confirmUndo(current);
+
+const writes: [string, () => Promise<void>, object[], string][] = [
+	["restoring a value", restore(current), [], "PUT /v1/kv/a 7"],
+	["restoring a deleted key", restore(null), [], "PUT /v1/kv/a 0"],
+	["undoing a change", undo, [revision(3), revision(7)], "PUT /v1/kv/a 7"],
+	[
+		"undoing a key's creation",
+		() => actions.confirmUndo({ ...current, createdAt: 7 }),
+		[revision(7)],
+		"DELETE /v1/kv/a 7",
+	],
+	["undoing a second creation", undo, [revision(3, true), revision(7)], "DELETE /v1/kv/a 7"],
+];
+
+test.each(writes)("%s writes only over the value that the user saw, and reports it", async (_, open, history, sent) => {
+	const written = agentThatAnswers(true, history);
+	await open();
+	expect(written()).toEqual([]);
+
+	await dialog().run("");
+	expect(written()).toEqual([sent]);
+	expect(notice()).not.toBe("");
+});
+
+test.each(writes)("%s fails, and reports no success, if the agent refuses the write", async (_, open, history) => {
+	agentThatAnswers(false, history);
+	await open();
+
+	await expect(dialog().run("")).rejects.toThrow("someone else changed the key");
+	expect(notice()).toBe("");
+});
+
+test.each([[[]], [[revision(7)]]])("undo does not delete a key whose history was trimmed to %j", async (history) => {
+	agentThatAnswers(true, history);
+	await expect(undo()).rejects.toThrow("not stored");
+});
+
+test("a new folder does not replace an existing one", async () => {
+	const written = agentThatAnswers(false);
+	actions.promptForNewKey("app/");
+
+	await expect(dialog().run("app/")).rejects.toThrow("Type a name");
+	await expect(dialog().run("app/sub/")).rejects.toThrow("already exists");
+	expect(written()).toEqual(["PUT /v1/kv/app/sub/ 0"]);
+});
+
+test.each([
+	["this write", 8, "old", true],
+	["a write that changed nothing", 7, "old", false],
+	["someone else's later write", 9, "theirs", false],
+])("the notice offers Undo only for its own write: %s", async (_, ModifyIndex, value, hasUndo) => {
+	stubAgent(() => [{ Key: "a", Flags: 0, Value: btoa(value), ModifyIndex }]);
+	await actions.reportWrite("Saved.", current);
+	expect(notice()).toBe(hasUndo ? "Saved.Undo" : "Saved.");
+});
+
+test.each([
+	[[], false],
+	[["b"], true],
+])("a move whose preview overwrites %j may overwrite: %s", async (Changed, mayOverwrite) => {
+	const requests = stubAgent(() => ({ ...noChanges, Changed }));
+	const sent = (name: string) => requests.map(({ url }) => url.searchParams.has(name));
+	actions.promptForCopy("a", true);
+
+	await expect(dialog().run("a")).rejects.toThrow("another name");
+	await dialog().run("b");
+	await dialog().run("");
+	expect([sent("dry"), sent("overwrite")]).toEqual([
+		[true, false],
+		[true, mayOverwrite],
+	]);
+});
+
+test.each([
+	[100, undefined, false],
+	[101, "app/", false],
+	[4_097, "app/", true],
+])("deleting %i keys asks to type %s, and warns that it is final: %s", async (count, typed, isFinal) => {
+	const Deleted = Array.from({ length: count }, (_, at) => `app/${at}`);
+	const requests = stubAgent(() => ({ ...noChanges, Index: 9, Deleted }));
+	const dryRuns = () => requests.map(({ url }) => url.searchParams.has("dry"));
+
+	await actions.confirmDelete(["app/"]);
+	expect([dryRuns(), dialog().typed]).toEqual([[true], typed]);
+	expect(textOf(dialog().effect).includes("cannot be undone")).toBe(isFinal);
+
+	await dialog().run("");
+	expect(dryRuns()).toEqual([true, false]);
+	expect(notice().endsWith("Undo")).toBe(!isFinal);
+});
