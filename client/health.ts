@@ -7,6 +7,8 @@ export interface HealthServiceOptions extends ReadOptions {
 	readonly tags?: readonly string[];
 	/** Only instances whose checks all pass. */
 	readonly passing?: boolean;
+	/** disco only: shortens each check to the reason of its failure, and sets `Starting` if it has no result yet. */
+	readonly brief?: boolean;
 }
 
 /** `/v1/health`: checks, and services with their checks. */
@@ -46,6 +48,6 @@ export function createHealthClient(requester: Requester): HealthClient {
  * Builds the query for listing instances. Like Consul's clients, it sends `passing=1` and not a bare `passing`, because
  * some proxies look for exactly that text.
  */
-function instancesQuery({ tags, passing }: HealthServiceOptions) {
-	return { tag: tags, passing: passing === true ? 1 : undefined };
+function instancesQuery({ tags, passing, brief }: HealthServiceOptions) {
+	return { tag: tags, passing: passing === true ? 1 : undefined, brief: brief === true ? 1 : undefined };
 }

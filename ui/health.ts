@@ -6,7 +6,7 @@ import {
 	stateOfCheck as stateOfStatus,
 	worstOf,
 } from "../lib/api/index.ts";
-import { awaitsFirstResult, type CheckFacts } from "../lib/catalog/first-result.ts";
+import { awaitsFirstResult, type CheckFacts } from "../lib/catalog/instance-state.ts";
 
 /**
  * The health of an object: `passing`, `warning`, `critical`, `maintenance`, or `none` if it has no checks. The API

@@ -1,5 +1,5 @@
 import { stateOfCheck as stateOfStatus, type TimelineEntry } from "../lib/api/index.ts";
-import type { CheckFacts } from "../lib/catalog/first-result.ts";
+import type { CheckFacts } from "../lib/catalog/instance-state.ts";
 import { type State, severity, stateOfCheck } from "./health.ts";
 
 /** A period during which the state did not change. Times are in milliseconds since the Unix epoch. */

@@ -1,4 +1,4 @@
-import { type CheckContent, type ServiceContent, sameContent } from "../endpoints/index.ts";
+import { type CheckContent, isNoResultMark, type ServiceContent, sameContent } from "../endpoints/index.ts";
 
 /**
  * The unit in which the agent syncs with the catalog: either a service with its checks, or the checks of the node
@@ -92,6 +92,7 @@ function sameCheck(a: CheckContent, b: CheckContent, ignoreOutput = false): bool
 		a.checkId === b.checkId &&
 		a.name === b.name &&
 		a.status === b.status &&
+		isNoResultMark(a.definition) === isNoResultMark(b.definition) &&
 		a.notes === b.notes &&
 		(ignoreOutput || a.output === b.output) &&
 		a.serviceId === b.serviceId &&

@@ -1,8 +1,9 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
+import { awaitsFirstResult } from "../../lib/catalog/instance-state.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { CheckContent } from "../endpoints/index.ts";
+import { type CheckContent, isNoResultMark, noResultMark } from "../endpoints/index.ts";
 import { outputSizeBytesDefault } from "../util/probe-plan.ts";
 import { type AliasCheckOptions, createAliasChecks } from "./alias-checks.ts";
 import type { CatalogSync } from "./catalog-sync.ts";
@@ -35,9 +36,10 @@ export interface CheckHealthOptions extends Omit<AliasCheckOptions, "report"> {
 export interface CheckHealth {
 	/**
 	 * Adds a check to the table, or replaces the one with the same ID, and runs it. `restored` means that the check was
-	 * registered before the agent restarted, so its first probe runs after a random delay.
+	 * registered before the agent restarted, so its first probe runs after a random delay. `hasResult` means that its status
+	 * is a result from before the restart.
 	 */
-	add(check: LocalCheck, options: { readonly restored: boolean }): void;
+	add(check: LocalCheck, options: { readonly restored: boolean; readonly hasResult?: boolean }): void;
 	/** Stops a check and removes it from the table. */
 	remove(checkId: string): void;
 	/** Records the result of a probe. Unknown IDs are ignored, because the check may have just been removed. */
@@ -61,6 +63,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	/** The TTL check updates that are stored on disk, by check ID. */
 	const storedReports = new Map<string, TtlState>();
 	const ttlExpiries = new Map<string, number>();
+	const keptOutput = (output: string) => (options.discardOutput === true ? "" : output);
 	let closed = false;
 
 	function report(checkId: string, status: CheckStatus, output: string): void {
@@ -68,7 +71,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		if (closed || check === undefined) return;
 
 		const before = check.current;
-		const current = recordResult(check, status, options.discardOutput === true ? "" : output);
+		const current = recordResult(check, status, output);
 		if (current === before) return;
 
 		if (before.status !== status) logStatus(logger, current);
@@ -77,11 +80,16 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	}
 
 	/** Stores a result in the table, and returns the check's new content, or the same object if nothing has changed. */
-	function recordResult(check: LocalCheck, status: CheckStatus, output: string): CheckContent {
+	function recordResult(check: LocalCheck, status: CheckStatus, fullOutput: string): CheckContent {
 		const before = check.current;
-		if (before.status === status && before.output === output) return before;
+		const output = keptOutput(fullOutput);
+		// Docker's "starting" is not a result. The mark preserves that if the output is discarded.
+		const isAwaited =
+			output === "" && awaitsFirstResult({ CheckID: before.checkId, Status: status, Output: fullOutput });
+		const isSame = before.status === status && before.output === output;
+		if (isSame && isNoResultMark(before.definition) === isAwaited) return before;
 
-		const current = Object.freeze({ ...before, status, output });
+		const current = withMark({ ...before, status, output }, isAwaited);
 		const next = { ...check, current };
 		table.setCheck(next);
 
@@ -97,12 +105,13 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		if (kind !== "ttl") throw new DiscoError("CHECK_NOT_TTL", `CheckID "${checkId}" does not have associated TTL`);
 
 		const sizeBytesMax = outputSizeBytesMax || outputSizeBytesDefault;
-		const output = options.discardOutput === true ? "" : limitOutput(fullOutput, sizeBytesMax);
+		const limitedOutput = limitOutput(fullOutput, sizeBytesMax);
+		const output = keptOutput(limitedOutput);
 		runner.renew(checkId, ttlMs, output);
 		ttlExpiries.set(checkId, clock.nowMs() + ttlMs);
 
 		const before = check.current;
-		const current = recordResult(check, status, output);
+		const current = recordResult(check, status, limitedOutput);
 		await storeReport({ checkId, status, output, expiresAtMs: clock.nowMs() + ttlMs }, ttlMs);
 
 		if (current === before) return;
@@ -129,10 +138,17 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	}
 
 	return {
-		add(requestedCheck, { restored }) {
-			const check = withOutputLimit(requestedCheck, options.outputSizeBytesMax ?? outputSizeBytesDefault);
-			const { checkId, serviceId } = check.current;
-			const previousServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
+		add(requestedCheck, { restored, hasResult = false }) {
+			const { checkId, serviceId, status, output } = requestedCheck.current;
+			const previous = table.checks.get(checkId)?.current;
+			const previousServiceId = previous?.serviceId ?? serviceId;
+
+			// A check that is registered again keeps its result. Maintenance never gets one.
+			const isFresh = previous === undefined ? !hasResult : isNoResultMark(previous.definition);
+			const isAwaited =
+				isFresh && status === "critical" && output === "" && requestedCheck.registered.kind !== "maintenance";
+			const marked = { ...requestedCheck, current: withMark(requestedCheck.current, isAwaited) };
+			const check = withOutputLimit(marked, options.outputSizeBytesMax ?? outputSizeBytesDefault);
 
 			cancelTimers(checkId);
 			table.setCheck(check);
@@ -180,6 +196,12 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 
 export function unknownCheckError(id: string): DiscoError {
 	return new DiscoError("CHECK_UNKNOWN", `this agent has no check with ID "${id}"; use the check's ID, not its name`);
+}
+
+/** Records whether a check awaits its first result. */
+function withMark(content: CheckContent, isAwaited: boolean): CheckContent {
+	if (isNoResultMark(content.definition) === isAwaited) return Object.freeze(content);
+	return Object.freeze({ ...content, definition: isAwaited ? noResultMark : {} });
 }
 
 /** Applies the agent's limit to the size of the check's output. */

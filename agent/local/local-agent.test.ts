@@ -4,7 +4,7 @@ import type { CheckStatus } from "../../lib/api/index.ts";
 import { FakeClock, FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { createLogger, silentLogger } from "../../lib/log/index.ts";
-import type { CheckContent, Endpoints, ServiceContent } from "../endpoints/index.ts";
+import { type CheckContent, type Endpoints, isStarting, type ServiceContent } from "../endpoints/index.ts";
 import { createStateMachine } from "../fsm/index.ts";
 import { MemoryLog } from "../raft/index.ts";
 import type { CheckPlan } from "../registration/index.ts";
@@ -133,6 +133,46 @@ describe("local agent", () => {
 	beforeEach(async () => {
 		clock = new FakeClock();
 		endpoints = await catalog();
+	});
+
+	describe("the record of a check's first result", () => {
+		const findStarting = async () =>
+			(await endpoints.health.node("n1", read)).value.filter(isStarting).map(({ checkId }) => checkId);
+
+		it("survives another registration, and ends with a failure that has no output", async () => {
+			const agent = await start();
+			await register(agent, service("s"), [plan()], api);
+			await agent.serviceMaintenance("s", true, "", "");
+			await register(agent, service("s", { tags: ["new"] }), [plan()], api);
+			expect(await findStarting()).toEqual(["service:s"]);
+
+			await agent.updateTtlCheck("service:s", "critical", "");
+			expect(await findStarting()).toEqual([]);
+			await register(agent, service("s"), [plan()], api);
+			expect(await findStarting()).toEqual([]);
+		});
+
+		it("tells Docker's start from its failure, although both outputs are discarded", async () => {
+			const agent = await start({ discardOutput: true });
+			await register(agent, service("s"), [plan({ checkId: "docker:s" })], api);
+			await agent.updateTtlCheck("docker:s", "critical", "starting");
+			expect(await findStarting()).toEqual(["docker:s"]);
+
+			await agent.updateTtlCheck("docker:s", "critical", "unhealthy: no database");
+			expect(await findStarting()).toEqual([]);
+		});
+
+		it("does not return when the agent restarts after a TTL has expired", async () => {
+			const store = createDiskStore(new FakeDisk(), "/data");
+			const agent = await start({ store });
+			await register(agent, service("s"), [plan()], api);
+			await agent.updateTtlCheck("service:s", "passing", "");
+			await agent.close();
+
+			await clock.advanceAsync(60_000);
+			const { current } = (await start({ store })).checks().get("service:s") ?? {};
+			expect([current?.status, isStarting(current)]).toEqual(["critical", false]);
+		});
 	});
 
 	describe("what an operator has set for a container", () => {

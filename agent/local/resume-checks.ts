@@ -34,9 +34,11 @@ export function createCheckResumer({ health, ttlStates, previousRun, clock }: De
 		// The remaining time is therefore capped at the TTL.
 		const expiresAtMs = Math.max(state.expiresAtMs, previousRun?.ttlExpiries.get(checkId) ?? 0);
 		const leftMs = Math.min(check.registered.ttlMs, expiresAtMs - clock.nowMs());
-		if (leftMs <= 0) return health.add(check, options);
+		// An expired TTL is a result, too.
+		const resumed = { ...options, hasResult: true };
+		if (leftMs <= 0) return health.add(check, resumed);
 
-		health.add(withResult(check, state.status, state.output), options);
+		health.add(withResult(check, state.status, state.output), resumed);
 		health.restoreTtl(state, leftMs);
 	};
 
@@ -47,7 +49,7 @@ export function createCheckResumer({ health, ttlStates, previousRun, clock }: De
 		if (status === undefined) return health.add(check, options);
 
 		// The service may have failed while the agent was down, so probe it immediately, like a new check.
-		health.add(withResult(check, status, check.current.output), { restored: false });
+		health.add(withResult(check, status, check.current.output), { restored: false, hasResult: true });
 	};
 }
 

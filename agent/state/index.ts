@@ -80,7 +80,7 @@ export type {
 	WriteOrigin,
 } from "./records.ts";
 export { checkBytes, keyBytes, recordBytes, serviceBytes } from "./sizes.ts";
-export { isStarting } from "./starting-checks.ts";
+export { isNoResultMark, isStarting, noResultMark } from "./starting-checks.ts";
 export type { SnapshotRecord, StateIndexes, StateRestore, StateSnapshot } from "./state-snapshot.ts";
 export { type StateObserver, StateStore } from "./state-store.ts";
 export type { SessionEnd } from "./tables.ts";

@@ -7,17 +7,17 @@ import type { Change } from "./timeline.ts";
 const outputLengthMax = 200;
 
 /**
- * Returns the timeline entry for a check, or undefined if its status is unchanged. A first result that fails gets an
- * entry too, although the check stays critical. Here and in the functions below, `before` is undefined if the record
- * was created, and `after` is undefined if it was removed. Entries omit the fields that do not apply.
+ * Returns the timeline entry for a check, or undefined if its status is unchanged. A first result that fails and a
+ * restart after a failure get an entry too, although the check stays critical. Here and in the functions below,
+ * `before` is undefined if the record was created, and `after` is undefined if it was removed. Entries omit the fields
+ * that do not apply.
  */
 export function checkChange(before: CheckRecord | undefined, after: CheckRecord | undefined): Change | undefined {
 	const check = after ?? before;
 	if (check === undefined) return undefined;
 
 	const [wasStarting, isStartingNow] = [isStarting(before), isStarting(after)];
-	const hasFailedFirst = wasStarting && !isStartingNow && check.output !== "";
-	if (before?.status === after?.status && !hasFailedFirst) return undefined;
+	if (before?.status === after?.status && wasStarting === isStartingNow) return undefined;
 
 	const { node, checkId, name, serviceId, serviceName, output, notes } = check;
 	// For a maintenance check, show the reason for the maintenance, which is stored in the notes.

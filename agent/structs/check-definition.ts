@@ -20,6 +20,7 @@ import {
 	recordOf,
 	string,
 } from "../../lib/msgpack/index.ts";
+import { isNoResultMark } from "../state/index.ts";
 import { type Form, optional } from "./fields.ts";
 import { boolean, integer, text, texts } from "./forms.ts";
 import { recordDecoder } from "./input.ts";
@@ -138,13 +139,16 @@ const definitionDecoder: Decoder<Definition> = withSchema(schemaOf(allFieldsDeco
 	Object.fromEntries(Object.entries(allFieldsDecoder(value, name)).filter(([, fieldValue]) => !isZero(fieldValue))),
 );
 
+/** Returns the definition that clients see. */
+const shown = (value: Definition) => (isNoResultMark(value) ? emptyDefinition : value);
+
 /** The form of a check's definition in all records and messages. */
 export const definition: Form<Definition> = {
-	json: (value) => value as Struct,
-	text: (value) => encodeJson(value as Struct),
+	json: (value) => shown(value) as Struct,
+	text: (value) => encodeJson(shown(value) as Struct),
 	decode: definitionDecoder,
 	msgpack: definitionCodec,
-	protobuf: { type: "HealthCheckDefinition", convert: definitionProtobuf.convert },
+	protobuf: { type: "HealthCheckDefinition", convert: (value) => definitionProtobuf.convert(shown(value)) },
 };
 
 function durationDecoder<Value>(convert: (ms: number) => Value): Decoder<Value> {

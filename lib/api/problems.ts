@@ -43,7 +43,7 @@ export const problemCodes = /* @__PURE__ */ [
 	["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const,
 	["node-critical", "node-warning", "check-timeout", "ttl-expired", "maintenance", "port-closed"] as const,
 	["service-orphaned", "node-orphaned", "node-address-double", "instance-double", "port-unpublished"] as const,
-	["service-shared"] as const,
+	["service-shared", "service-starting"] as const,
 	["no-leader", "server-failed", "server-lost", "no-spare-server", "servers-even", "server-unhealthy"] as const,
 	["server-separate", "server-stopped", "leader-changes-often", "two-incarnations"] as const,
 	["backup-old", "backup-failed", "notify-failed", "state-large", "state-full", "disk-low", "disk-full"] as const,

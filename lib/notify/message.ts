@@ -113,6 +113,7 @@ const pastStates: Readonly<Partial<Record<Problem["Code"], readonly [present: st
 	"route-degraded": [" has a problem", " had a problem"],
 	"service-down": [" is down", " was down"],
 	"service-degraded": [" is degraded", " was degraded"],
+	"service-starting": [" is starting", " was starting"],
 };
 
 /**

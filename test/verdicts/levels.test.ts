@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { BriefServiceSummary, RouteReport, Verdict } from "../../lib/api/index.ts";
+import type { BriefServiceSummary, RouteReport, Tool, Verdict } from "../../lib/api/index.ts";
 import type { Facts } from "../../lib/api/verdict/facts.ts";
 import { healthy, member, server, serverMember } from "../../lib/api/verdict/testing/facts.ts";
 import { describeStatus, judge } from "./status.ts";
@@ -15,6 +15,29 @@ function withDead(name: string, deadCount: number, InstanceCount: number): Parti
 	const summary = { Name: name, Status: "critical", Reason: "connection refused", ...counts };
 	return { unhealthy, summaries: [summary as BriefServiceSummary] };
 }
+
+/** Returns the facts of a service of which `startingCount` instances await a first result, and `deadCount` fail. */
+function withStarting(startingCount: number, deadCount: number, total: number): Partial<Facts> {
+	const { unhealthy = [], summaries = [] } = withDead("shop", startingCount + deadCount, total);
+	return {
+		unhealthy: unhealthy.map((check, at) => (at < startingCount ? { ...check, Output: "" } : check)),
+		summaries: summaries.map((each) => ({
+			...each,
+			InstancesStarting: startingCount,
+			Reason: deadCount > 0 ? each.Reason : "http",
+		})),
+	};
+}
+
+const crashLoop = { Code: "crash-loop", Text: "shop-1 keeps crashing", Instances: [{ Service: "shop", ID: "shop-1" }] };
+const registrator = {
+	Name: "disco-registrator",
+	Host: "n1",
+	Node: "n1",
+	Ready: true,
+	Files: [],
+	Problems: [crashLoop],
+};
 
 const Traffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
 const Problem = "connection refused";
@@ -39,6 +62,12 @@ const scenarios: Readonly<Record<string, () => Verdict>> = {
 	"one replica of three is dead": () => judge(withDead("shop", 1, 3)),
 	"all three replicas are dead": () => judge(withDead("shop", 3, 3)),
 	"a primary is dead, and its replica in the same service lives": () => judge(withDead("db", 1, 2)),
+	"a new service awaits its first result": () => judge(withStarting(2, 0, 2)),
+	"a new replica awaits its first result next to a healthy one": () => judge(withStarting(1, 0, 2)),
+	"a new replica awaits its first result next to a dead one": () => judge(withStarting(1, 1, 2)),
+	"a broken program never reports, and its TTL of an hour has not expired": () => judge(withStarting(1, 0, 1)),
+	"a container crashes before each first result": () =>
+		judge({ ...withStarting(1, 0, 1), tools: [registrator as unknown as Tool] }),
 	"a route does not listen yet in its first deployment": () =>
 		judge({ runningDeployments: replacing() }, [notListening]),
 	"a route does not listen after its first deployment was killed": () =>

@@ -167,7 +167,7 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 				// The timeline applies the limit after this filter, so changes that fail it do not count.
 				// A first result that fails leaves the status as it was, so no tool reacts to it.
 				const isRelevant = ({ serviceName = "", timeMs, before, after, starting }: ChangeRecord) =>
-					serviceName !== "" && timeMs < untilMs && !(starting === "before" && before === after);
+					serviceName !== "" && timeMs < untilMs && !(starting !== undefined && before === after);
 				const { changes } = server.store.timeline(question, undefined, isRelevant).value;
 
 				const reported = groupByService(currentReports().flatMap(listChanges));

@@ -18,13 +18,14 @@ export function bareCheckJson(check: CheckRecord): Struct {
 
 /**
  * Returns a check for `?brief`, without the fields that make up most of a response. For a failing check, `Output` holds
- * the first line of its output, or its notes if there is no output.
+ * the first line of its output, or its notes if there is no output. `Starting` marks a check without a result.
  */
 export function briefCheckJson(check: CheckRecord): Struct {
 	const { Notes: _notes, Output: _output, Definition: _definition, ...rest } = checkJson.shape(check);
 	if (check.status === "passing") return rest;
 	// Notes would look like the result that a starting check does not have yet.
-	return { ...rest, Output: reasonOfCheck(check.output, isStarting(check) ? "" : check.notes, "") };
+	if (isStarting(check)) return { ...rest, Output: reasonOfCheck(check.output, "", ""), Starting: true };
+	return { ...rest, Output: reasonOfCheck(check.output, check.notes, "") };
 }
 
 /**

@@ -1,7 +1,12 @@
 import type { Problem, ProblemCode, Verdict } from "../../../lib/api/index.ts";
 
 export const routeCodes: readonly ProblemCode[] = ["route-down", "route-refused", "route-degraded", "route-updating"];
-export const serviceCodes: readonly ProblemCode[] = ["service-down", "service-degraded", "service-maintenance"];
+export const serviceCodes: readonly ProblemCode[] = [
+	"service-down",
+	"service-degraded",
+	"service-starting",
+	"service-maintenance",
+];
 
 /** A problem, with its stable code, a description, and a safe next step. */
 export interface Finding {

@@ -1,28 +1,26 @@
-import {
-	countStates,
-	type HealthState,
-	reasonOfCheck,
-	type ServiceEntry,
-	severity,
-	stateOfCheck,
-	type Tool,
-	worstOf,
-} from "../../../lib/api/index.ts";
+import { reasonOfCheck, type ServiceEntry, severity, stateOfCheck, type Tool } from "../../../lib/api/index.ts";
 import { extractCause, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
-import { awaitsFirstResult } from "../../../lib/catalog/first-result.ts";
-import { type FileUse, findFileUses } from "./file-uses.ts";
+import { type FileUse, findFileUses } from "../../../lib/catalog/file-uses.ts";
+import {
+	awaitsFirstResult,
+	type Ejection,
+	type InstanceState,
+	stateOfInstance,
+} from "../../../lib/catalog/instance-state.ts";
 
 /**
- * The label that is printed for each instance state, from worst to best. `none` means that the instance has no checks
- * of its own.
+ * The `State` of an instance in JSON, from worst to best. `none` means that the instance has no checks of its own.
  */
 const stateLabels = {
+	unknown: "unknown",
 	critical: "DOWN",
+	starting: "DOWN",
+	ejected: "ejected",
 	warning: "warning",
 	maintenance: "maint",
 	none: "unchecked",
 	passing: "healthy",
-} as const satisfies Record<HealthState, string>;
+} as const satisfies Record<InstanceState, string>;
 
 /** An instance as `disco services NAME -format=json` prints it. */
 export interface Instance {
@@ -30,7 +28,7 @@ export interface Instance {
 	readonly Node: string;
 	readonly Address: string;
 	readonly Port: number;
-	readonly State: (typeof stateLabels)[HealthState];
+	readonly State: (typeof stateLabels)[InstanceState];
 	/** Set if the instance is `DOWN` only because its checks have no result yet. */
 	readonly Starting?: true;
 	readonly Weight: number;
@@ -40,24 +38,39 @@ export interface Instance {
 	readonly Files: readonly FileUse[];
 }
 
+interface Context {
+	readonly tools?: readonly Tool[];
+	readonly ejections?: readonly Ejection[];
+	/** Whether the entries come from a server that has no leader. */
+	readonly isStale?: boolean;
+}
+
 /** Returns the instances, worst first. */
-export function listInstances(entries: readonly ServiceEntry[], tools: readonly Tool[] = []): readonly Instance[] {
+export function listInstances(
+	entries: readonly ServiceEntry[],
+	{ tools = [], ejections = [], isStale = false }: Context = {},
+): readonly Instance[] {
 	const order: readonly string[] = Object.values(stateLabels);
 
 	return entries
-		.map(({ Node, Service, Checks }) => ({
-			ID: Service.ID,
-			Node: Node.Node,
-			Address: Service.Address || Node.Address,
-			// The API omits port 0.
-			Port: Service.Port || 0,
-			State: stateLabels[instanceState(Checks)],
-			...(isStarting(Checks) ? { Starting: true as const } : {}),
-			Weight: Service.Weights?.Passing ?? 1,
-			Tags: Service.Tags ?? [],
-			Causes: failingChecks(Checks).map(describeFailure),
-			Files: findFileUses(tools, { Node, Service, Checks }),
-		}))
+		.map(({ Node, Service, Checks }) => {
+			const ejection = ejections.find((each) => each.Node === Node.Node && each.ID === Service.ID);
+			const state = stateOfInstance(Checks, { isEjected: ejection !== undefined, isStale });
+
+			return {
+				ID: Service.ID,
+				Node: Node.Node,
+				Address: Service.Address || Node.Address,
+				// The API omits port 0.
+				Port: Service.Port || 0,
+				State: stateLabels[state],
+				...(state === "starting" ? { Starting: true as const } : {}),
+				Weight: Service.Weights?.Passing ?? 1,
+				Tags: Service.Tags ?? [],
+				Causes: [...failingChecks(Checks).map(describeFailure), ...(ejection === undefined ? [] : [ejection.Problem])],
+				Files: findFileUses(tools, { Node, Service, Checks }),
+			};
+		})
 		.sort(
 			(a, b) => order.indexOf(a.State) - order.indexOf(b.State) || (`${a.ID} ${a.Node}` < `${b.ID} ${b.Node}` ? -1 : 1),
 		);
@@ -65,16 +78,18 @@ export function listInstances(entries: readonly ServiceEntry[], tools: readonly 
 
 /** Summarizes the instances of a service as disco's servers do. */
 export function summarizeService(name: string, entries: readonly ServiceEntry[]): ServiceCounts {
-	const counts = countStates(entries.map(({ Checks }) => instanceState(Checks)));
+	const states = entries.map(({ Checks }) => stateOfInstance(Checks));
+	const count = (state: InstanceState) => states.filter((each) => each === state).length;
 	const [worst] = failingChecks(entries.flatMap(({ Checks }) => Checks));
 
 	return {
 		Name: name,
 		Tags: [...new Set(entries.flatMap(({ Service }) => Service.Tags ?? []))].sort(),
 		InstanceCount: entries.length,
-		InstancesCritical: counts.critical,
-		InstancesWarning: counts.warning,
-		InstancesMaintenance: counts.maintenance,
+		InstancesCritical: count("critical") + count("starting"),
+		InstancesStarting: count("starting"),
+		InstancesWarning: count("warning"),
+		InstancesMaintenance: count("maintenance"),
 		Reason: worst === undefined ? "" : reasonOfCheck(worst.Output, worst.Notes, worst.Name),
 	};
 }
@@ -82,16 +97,6 @@ export function summarizeService(name: string, entries: readonly ServiceEntry[])
 type Check = ServiceEntry["Checks"][number];
 
 const checkState = ({ CheckID, Status }: Check) => stateOfCheck(CheckID, Status);
-
-function instanceState(checks: readonly Check[]): HealthState {
-	const hasServiceCheck = checks.some(({ ServiceID }) => ServiceID !== "");
-	return worstOf(checks.map(checkState), hasServiceCheck);
-}
-
-function isStarting(checks: readonly Check[]): boolean {
-	const critical = checks.filter(({ Status }) => Status === "critical");
-	return critical.length > 0 && critical.every(awaitsFirstResult);
-}
 
 /** Returns the checks that are not passing, worst first. */
 function failingChecks(checks: readonly Check[]): readonly Check[] {
@@ -102,7 +107,7 @@ function failingChecks(checks: readonly Check[]): readonly Check[] {
 
 function describeFailure(check: Check): string {
 	const { CheckID, Output, Notes, ServiceID } = check;
-	const cause = extractCause(reasonOfCheck(Output, Notes, "no output yet"));
+	const cause = extractCause(reasonOfCheck(Output, Notes, awaitsFirstResult(check) ? "no result yet" : "no output"));
 	if (checkState(check) === "maintenance") return `${cause} (${ServiceID === "" ? "node " : ""}maintenance)`;
 	if (CheckID === "serfHealth") return "the node's agent is not responding";
 	return `${cause} (${ServiceID === "" ? "the node's check" : "check"} ${CheckID})`;

@@ -59,6 +59,22 @@ Routes: a.test
 `);
 });
 
+it("names starting, ejected and unknown instances", () => {
+	const fresh = entry("api-2", "critical");
+	const entries = [
+		entry("api-1", "passing"),
+		{ ...fresh, Checks: fresh.Checks.map((each) => ({ ...each, Starting: true })) },
+	];
+	const ejections = [{ Service: "api", Node: "n1", ID: "api-1", Problem: "ejected: it failed" }];
+
+	expect(buildServiceRows([summarizeService("api", entries)], [])).toMatchObject([{ state: "starting" }]);
+	expect(listInstances(entries, { ejections })).toMatchObject([
+		{ ID: "api-2", State: "DOWN", Starting: true, Causes: ["no result yet (check c)"] },
+		{ ID: "api-1", State: "ejected", Causes: ["ejected: it failed"] },
+	]);
+	expect(listInstances(entries, { isStale: true }).map(({ State }) => State)).toEqual(["unknown", "unknown"]);
+});
+
 it("fits long names into 80 columns, keeps their ends, and escapes line breaks", () => {
 	const name = `${"x".repeat(90)}\nend`;
 	const entries = [entry(name, "passing", "", ["t".repeat(90)])];
@@ -136,7 +152,7 @@ it("says which files use each instance, or why they leave it out", () => {
 	const entries = [entry("api-1", "passing"), entry("api-3", "critical", "refused")];
 	const [service] = buildServiceRows([summarizeService("api", entries)], []).map((row) => ({ ...row, routes: [] }));
 
-	const instances = listInstances(entries, tools);
+	const instances = listInstances(entries, { tools });
 	expect(formatServiceDetails(service as never, { instances, lost: [], width: 100, nowMs: 0 })).toContain(`
 api-3     DOWN     n1    10.0.0.1:80  prod
     refused (check c)
@@ -163,7 +179,7 @@ it.each(["passing", "passing,warning"])(
 		const { Service, ...rest } = entry("api-1", "passing");
 		const TaggedAddresses = { disco_local: { Address: "172.17.0.2", Port: 80 } };
 
-		expect(listInstances([{ ...rest, Service: { ...Service, TaggedAddresses } }], tools)[0]?.Files).toMatchObject([
+		expect(listInstances([{ ...rest, Service: { ...Service, TaggedAddresses } }], { tools })[0]?.Files).toMatchObject([
 			{ Host: "n1", State: "used" },
 			{ Host: "n2", State: "left out", Reason: "its port is not published, so it can be reached only on n1" },
 		]);

@@ -7,6 +7,7 @@ import {
 	type ServiceCounts,
 	type ServiceRow,
 } from "../../../lib/api/verdict/service-rows.ts";
+import { type Ejection, listEjections } from "../../../lib/catalog/instance-state.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
 import type { CommandIo } from "../../command.ts";
@@ -26,6 +27,7 @@ import { formatServiceDetails, formatServiceList, type RoutedService } from "./t
  * still useful without them.
  */
 const contextTimeout = { timeoutMs: 3_000 };
+const staleWarning = "the cluster has no leader, so this is the last state that it recorded";
 const hiddenWarning = "access control hides some services or instances from this token";
 
 /**
@@ -62,7 +64,7 @@ export function showServices(
 			return 0;
 		}
 
-		const found = await client.health.service(name, read);
+		const found = await client.health.service(name, { ...read, brief: true });
 		const { value: entries, filteredByAcls } = found;
 		const context = await readContext(client, warn);
 
@@ -82,8 +84,10 @@ export function showServices(
 		}
 
 		if (filteredByAcls) warn(hiddenWarning);
+		const isStale = !found.knownLeader;
+		if (isStale) warn(staleWarning);
 		const service = context.withRoutes(row);
-		const instances = listInstances(entries, context.tools);
+		const instances = listInstances(entries, { ...context, isStale });
 
 		if (json) io.stdout(jsonText({ ...serviceToJson(service), Instances: instances }));
 		else io.stdout(formatServiceDetails(service, { instances, lost, width, nowMs: Date.now() }));
@@ -134,6 +138,7 @@ async function readContext(
 ): Promise<{
 	readonly lost: readonly LostServer[];
 	readonly tools: readonly Tool[];
+	readonly ejections: readonly Ejection[];
 	readonly withRoutes: (row: ServiceRow) => RoutedService;
 }> {
 	const warnAndSkip = (subject: string) => (error: unknown) => {
@@ -151,17 +156,28 @@ async function readContext(
 		client.consumers.tools(contextTimeout).catch(warnAndSkip("routes")),
 	]);
 
-	const balancers = findBalancers(tools);
+	const merged = mergeRoutes(findBalancers(tools));
+	const ejections = listEjections(merged);
 	const routes = new Map<string, readonly string[]>();
-	for (const { Service, Address, State } of mergeRoutes(balancers)) {
+	for (const { Service, Address, State } of merged) {
 		if (State !== "refused") routes.set(Service, [...(routes.get(Service) ?? []), Address]);
 	}
 
 	return {
 		lost,
 		tools,
-		withRoutes: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
+		ejections,
+		withRoutes: (row) => ({ ...withEjections(row, ejections), routes: (routes.get(row.name) ?? []).toSorted() }),
 	};
+}
+
+/** Shows a service as degraded if the balancers have ejected some of its instances. */
+function withEjections(row: ServiceRow, ejections: readonly Ejection[]): ServiceRow {
+	const own = ejections.filter(({ Service }) => Service === row.name);
+	if (own[0] === undefined || row.state === "DOWN") return row;
+
+	const servingCount = Math.max(0, row.servingCount - own.length);
+	return { ...row, state: "degraded", servingCount, cause: row.state === "degraded" ? row.cause : own[0].Problem };
 }
 
 function serviceToJson({ name, state, servingCount, instanceCount, cause, routes, tags }: RoutedService): object {

@@ -1,11 +1,10 @@
 import type { LostServer } from "../../../lib/api/index.ts";
 import { formatServingCount, type ServiceRow } from "../../../lib/api/verdict/service-rows.ts";
-import { groupBy } from "../../../lib/collections/group-by.ts";
+import { describeFileUses } from "../../../lib/catalog/file-uses.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { clippedLines, oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
 import { formatLostServer } from "../status/lost-text.ts";
-import type { FileUse } from "./file-uses.ts";
 import type { Instance } from "./instances.ts";
 
 /** A service with the addresses of its routes. */
@@ -31,7 +30,13 @@ export function formatServiceList(services: readonly RoutedService[], width: num
 		],
 	});
 
-	const stateDescriptions = { DOWN: "down", degraded: "degraded", maint: "in maintenance", healthy: "healthy" };
+	const stateDescriptions = {
+		DOWN: "down",
+		degraded: "degraded",
+		starting: "starting",
+		maint: "in maintenance",
+		healthy: "healthy",
+	};
 	const counts = Object.entries(stateDescriptions).flatMap(([countedState, description]) => {
 		const count = services.filter(({ state }) => state === countedState).length;
 		return count === 0 ? [] : [`${count} ${description}`];
@@ -63,8 +68,13 @@ export function formatServiceDetails(
 			? "no instances are left"
 			: `${servingCount} of ${instanceCount} ${instanceCount === 1 ? "instance" : "instances"} serving`;
 
+	const verb = instances.some(({ State }) => State === "unknown") ? "was last" : "is";
+
 	const blocks = [
-		wrapText(`${oneLine(name)} is ${state === "maint" ? "in maintenance" : state}: ${serving}.`, { indent: "", width }),
+		wrapText(`${oneLine(name)} ${verb} ${state === "maint" ? "in maintenance" : state}: ${serving}.`, {
+			indent: "",
+			width,
+		}),
 		// `Instances: 0` omits the server's instance count, which covers all services and not just this one.
 		lost.map((each) => formatLostServer({ ...each, Instances: 0 }, { width, nowMs })).join(""),
 		formatInstances(instances, width),
@@ -100,18 +110,9 @@ function formatInstances(instances: readonly Instance[], width: number): string 
 	);
 
 	const causes = instances.map(({ Causes, Files }) =>
-		[...Causes, ...describeFiles(Files)].map((cause) => wrapText(oneLine(cause), { indent: "    ", width })).join(""),
+		[...Causes, ...describeFileUses(Files)]
+			.map((cause) => wrapText(oneLine(cause), { indent: "    ", width }))
+			.join(""),
 	);
 	return `${titles}${lines.map((line, at) => `${line}${causes[at]}`).join("")}`;
-}
-
-/** Returns one line for the files that use an instance, and one for each reason of the other files. */
-function describeFiles(files: readonly FileUse[]): readonly string[] {
-	const openings = { used: "used by", "left out": "left out of", unknown: "perhaps used by" };
-
-	return [...groupBy(files, ({ State, Reason }) => `${State} ${Reason}`).values()].map((group) => {
-		const { State, Reason } = group[0] as FileUse;
-		const names = group.map(({ Destination, Host }) => `${Destination} on ${Host}`).join(", ");
-		return `${openings[State]} ${names}${Reason && `: ${Reason}`}`;
-	});
 }

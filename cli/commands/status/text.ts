@@ -19,6 +19,7 @@ const statusLabels = { ok: "OK", unknown: "UNKNOWN", warning: "WARNING", failure
 const serviceLabels: Partial<Record<ProblemCode, string>> = {
 	"service-down": "DOWN",
 	"service-degraded": "degraded",
+	"service-starting": "starting",
 	"service-maintenance": "maint",
 };
 

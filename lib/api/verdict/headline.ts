@@ -35,6 +35,7 @@ const kinds: readonly ProblemKind[] = [
 	[["service-degraded"], "a service is degraded", "services are degraded"],
 	[["route-degraded"], "a route is degraded", "routes are degraded"],
 	[["route-updating"], "a route is updating", "routes are updating"],
+	[["service-starting"], "a service is starting", "services are starting"],
 	[["starting"], "something is still starting"],
 	[unknownCodes, "some health information is missing"],
 	["warning", "there is a warning", "warnings need attention"],

@@ -6,9 +6,10 @@ import { hideSecrets } from "./hide-secrets.ts";
  *
  * - `DOWN`: checks are failing, and no instance receives traffic.
  * - `degraded`: some instances are failing or lost, but others receive traffic.
+ * - `starting`: nothing is failing, but some instances await the first result of a check.
  * - `maint`: nothing is failing, but some instances are in maintenance.
  */
-const states = ["DOWN", "degraded", "maint", "healthy"] as const;
+const states = ["DOWN", "degraded", "starting", "maint", "healthy"] as const;
 
 /** A row in the table of services. A "lost" server is one that failed and was then removed by autopilot. */
 export interface ServiceRow {
@@ -34,6 +35,7 @@ export type ServiceCounts = Pick<
 	| "Tags"
 	| "InstanceCount"
 	| "InstancesCritical"
+	| "InstancesStarting"
 	| "InstancesWarning"
 	| "InstancesMaintenance"
 	| "Reason"
@@ -78,6 +80,7 @@ export function formatServingCount({
 export function classifyService(summary: ServiceCounts): ServiceRow["state"] {
 	const { InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance } = summary;
 	if (InstancesCritical + InstancesWarning === 0) return InstancesMaintenance > 0 ? "maint" : "healthy";
+	if (InstancesCritical + InstancesWarning === summary.InstancesStarting) return "starting";
 	return InstanceCount === InstancesCritical + InstancesMaintenance ? "DOWN" : "degraded";
 }
 
@@ -90,14 +93,15 @@ function buildRow(summary: ServiceCounts): ServiceRow {
 	const warningCount = `${InstancesWarning} ${InstancesWarning === 1 ? "warning" : "warnings"}`;
 	const prefix = hasOnlyWarnings ? `${warningCount}: ` : "";
 
+	const state = classifyService(summary);
 	return {
 		name: Name,
-		state: classifyService(summary),
+		state,
 		servingCount,
 		instanceCount: InstanceCount,
 		tags: summary.Tags ?? [],
 		changedMs: Date.parse(ChangedAt ?? ""),
-		cause: `${prefix}${extractCause(Reason)}`,
+		cause: state === "starting" ? "a check has no result yet" : `${prefix}${extractCause(Reason)}`,
 		isOnlyReduced: false,
 	};
 }

@@ -6,6 +6,7 @@ import { about, type Finding, failure, warning } from "../finding.ts";
 import { hideSecrets } from "../hide-secrets.ts";
 import { hasInstanceCounts } from "../service-rows.ts";
 import { isLoopbackOrSocket } from "./addresses.ts";
+import { findStartingServices } from "./health-rules.ts";
 
 type Check = Facts["unhealthy"][number];
 
@@ -21,13 +22,19 @@ export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	findDuplicateInstances,
 ];
 
-function findFailingChecks({ unhealthy, summaries }: Facts): readonly Finding[] {
+function findFailingChecks({ unhealthy, summaries, tools }: Facts): readonly Finding[] {
 	// If the summaries include instance counts, each unhealthy service is already reported, so its checks are only
 	// details.
 	const areServicesReported = summaries !== undefined && hasInstanceCounts(summaries);
 	const detailMark = areServicesReported ? { IsDetail: true as const } : {};
 
-	return unhealthy.flatMap((check) =>
+	// The checks of a starting service have nothing to add.
+	const starting = findStartingServices({ summaries, tools });
+	const failing = unhealthy.filter(
+		({ CheckID, ServiceName }) => isMaintenanceCheck(CheckID) || !starting.has(ServiceName),
+	);
+
+	return failing.flatMap((check) =>
 		describeCheckProblem(check).map((found) =>
 			check.ServiceID === ""
 				? { ...found, ...about("node", check.Node) }

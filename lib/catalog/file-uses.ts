@@ -6,8 +6,9 @@ import {
 	type ToolFile,
 	type Use,
 	worstOf,
-} from "../../../lib/api/index.ts";
-import { containerAddressTag } from "../../../lib/catalog/container-instances.ts";
+} from "../api/index.ts";
+import { groupBy } from "../collections/group-by.ts";
+import { containerAddressTag } from "./container-instances.ts";
 
 /** A file of disco-template that reads an instance's service. */
 export interface FileUse {
@@ -18,8 +19,12 @@ export interface FileUse {
 	readonly Reason: string;
 }
 
+interface Instance extends Omit<ServiceEntry, "Checks"> {
+	readonly Checks: readonly { readonly CheckID: string; readonly Status: string }[];
+}
+
 /** Says of each file that reads the instance's service whether it uses the instance. */
-export function findFileUses(tools: readonly Tool[], entry: ServiceEntry): readonly FileUse[] {
+export function findFileUses(tools: readonly Tool[], entry: Instance): readonly FileUse[] {
 	const name = entry.Service.Service.toLowerCase();
 
 	// A balancer has routes, which `disco routes` explains.
@@ -38,7 +43,7 @@ function judge(
 	{ State, LeftOut }: ToolFile,
 	node: string,
 	uses: readonly Use[],
-	entry: ServiceEntry,
+	entry: Instance,
 ): Pick<FileUse, "State" | "Reason"> {
 	if (State !== "rendered") return { State: "unknown", Reason: "the file is not up to date" };
 	if (LeftOut === undefined) return { State: "unknown", Reason: "its tool does not report its instances" };
@@ -60,7 +65,7 @@ function judge(
 function findDistance(
 	{ Statuses = "passing" }: Pick<Use, "Statuses">,
 	node: string,
-	{ Node, Service }: ServiceEntry,
+	{ Node, Service }: Instance,
 ): string | undefined {
 	const isElsewhere = Service.TaggedAddresses?.[containerAddressTag] !== undefined && Node.Node !== node;
 	if (!isElsewhere || Statuses !== "passing") return undefined;
@@ -68,7 +73,7 @@ function findDistance(
 }
 
 /** Returns why a query does not return the instance, or undefined if it does. */
-function findMismatch({ Tag, Statuses = "passing" }: Use, { Service, Checks }: ServiceEntry): string | undefined {
+function findMismatch({ Tag, Statuses = "passing" }: Use, { Service, Checks }: Instance): string | undefined {
 	const hasTag = Tag === undefined || Service.Tags?.some((tag) => tag.toLowerCase() === Tag.toLowerCase());
 	if (!hasTag) return `it lacks the tag ${Tag}`;
 
@@ -79,4 +84,15 @@ function findMismatch({ Tag, Statuses = "passing" }: Use, { Service, Checks }: S
 	);
 	const isAccepted = accepted.includes("any") || accepted.includes(status);
 	return isAccepted ? undefined : `the file takes only ${accepted.join(" and ")} instances`;
+}
+
+/** Returns one line for the files that use an instance, and one for each reason of the other files. */
+export function describeFileUses(files: readonly FileUse[]): readonly string[] {
+	const openings = { used: "used by", "left out": "left out of", unknown: "perhaps used by" };
+
+	return [...groupBy(files, ({ State, Reason }) => `${State} ${Reason}`).values()].map((group) => {
+		const { State, Reason } = group[0] as FileUse;
+		const names = group.map(({ Destination, Host }) => `${Destination} on ${Host}`).join(", ");
+		return `${openings[State]} ${names}${Reason && `: ${Reason}`}`;
+	});
 }
