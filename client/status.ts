@@ -20,8 +20,8 @@ export interface StatusClient {
 	/** Lists `address:port` of every server. */
 	peers(options?: CallOptions): Promise<readonly string[]>;
 	/**
-	 * Returns the cluster's status report, with the problems that the token may see. Works even without a leader. Consul,
-	 * and disco agents up to 0.3.0, return 404.
+	 * Returns the cluster's status report, with the problems that the token may see. Works even without a leader. Consul
+	 * returns 404.
 	 */
 	verdict(options?: VerdictOptions): Promise<Verdict>;
 }

@@ -11,8 +11,7 @@ import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { describeFileError } from "../output/file-reason.ts";
 import { jsonText } from "../output/format.ts";
-import { listFindings } from "./doctor/finding.ts";
-import { gatherVerdict } from "./doctor/gather.ts";
+import { diagnose } from "./doctor/diagnose.ts";
 import { findingsToJson } from "./doctor/report.ts";
 
 /** The API path for each file in the archive. */
@@ -105,13 +104,8 @@ function withoutSecrets(body: string): string {
 
 /** Runs the checks of `disco doctor`, and returns its findings as JSON. */
 async function readFindings(client: Client): Promise<Uint8Array> {
-	const verdict = await gatherVerdict(client, {
-		nowMs: Date.now,
-		resolver: undefined,
-		certificates: [],
-		isThorough: true,
-	});
-	return Buffer.from(jsonText(findingsToJson(listFindings(verdict))));
+	const { findings } = await diagnose(client, { nowMs: Date.now, resolver: undefined, certificates: [] });
+	return Buffer.from(jsonText(findingsToJson(findings)));
 }
 
 async function readAllEndpoints(client: Client): Promise<Files> {

@@ -2,8 +2,7 @@ import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
-import { listFindings } from "./doctor/finding.ts";
-import { gatherVerdict } from "./doctor/gather.ts";
+import { diagnose } from "./doctor/diagnose.ts";
 import { findingsToJson, formatFindings, formatUnchecked } from "./doctor/report.ts";
 
 const exitCodeProblemsFound = 1;
@@ -35,18 +34,11 @@ same between versions, and a safe next step. The exit code is 0 when nothing is 
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
 
-		const verdict = await withClient(values, io, (client) =>
-			gatherVerdict(client, {
-				nowMs: Date.now,
-				resolver: values.resolver,
-				certificates: values.certificate ?? [],
-				isThorough: true,
-			}),
-		);
+		const options = { nowMs: Date.now, resolver: values.resolver, certificates: values.certificate ?? [] };
+		const { findings, ...diagnosis } = await withClient(values, io, (client) => diagnose(client, options));
 
-		const findings = listFindings(verdict);
 		const width = outputWidth(io);
-		const unchecked = formatUnchecked(verdict.Unchecked, width);
+		const unchecked = formatUnchecked(diagnosis.unchecked, width);
 		if (json) {
 			io.stdout(jsonText(findingsToJson(findings)));
 			if (unchecked !== "") io.stderr(unchecked);

@@ -1,8 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Client } from "../../client/index.ts";
 import type { Verdict } from "../../lib/api/index.ts";
-import { verdictWithoutFacts } from "../../lib/api/verdict/verdict.ts";
-import { DiscoError, errorCode } from "../../lib/errors.ts";
+import { DiscoError } from "../../lib/errors.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
@@ -10,7 +8,7 @@ import { outputWidth } from "../output/wrap.ts";
 import { catchStopSignals } from "../signals.ts";
 import { listFindings } from "./doctor/finding.ts";
 import { findingsToJson } from "./doctor/report.ts";
-import { readVerdict } from "./status/read-verdict.ts";
+import { fetchStatus } from "./status/fetch-status.ts";
 import { formatClusterStatus } from "./status/text.ts";
 
 const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;
@@ -64,25 +62,6 @@ critical or the agent cannot be queried.`,
 		});
 	},
 });
-
-/**
- * Fetches the status from the agent. If the agent does not provide one (Consul, or disco up to 0.3.0), computes it from
- * other API responses with the same rules.
- */
-async function fetchStatus(client: Client): Promise<Verdict> {
-	try {
-		const verdict = await readVerdict(client, { compareClock: true });
-		if (verdict.Overview !== undefined) return verdict;
-	} catch (error) {
-		if (!(error instanceof DiscoError)) throw error;
-		if (errorCode(error) === "REQUEST_TIMEOUT")
-			return verdictWithoutFacts({ code: "agent-silent", text: error.message }, Date.now());
-	}
-
-	// If the request above failed, this also finds out why, such as a rejected token or an unreachable agent.
-	const { gatherVerdict } = await import("./doctor/gather.ts");
-	return gatherVerdict(client, { nowMs: Date.now, resolver: undefined, certificates: [], isThorough: false });
-}
 
 function formatStatus(verdict: Verdict, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
 	if (!json) return formatClusterStatus(verdict, { width: outputWidth(io), nowMs: Date.now() });

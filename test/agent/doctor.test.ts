@@ -27,7 +27,8 @@ async function doctor(address: string, args: readonly string[] = []) {
 	]);
 	if (stdout === "") throw new Error(stderr);
 	const codes = (JSON.parse(stdout) as readonly { readonly Code: string }[]).map(({ Code }) => Code);
-	return { exitCode, codes };
+	// A failure is reported at once, without waiting for the reports of tools to a new agent.
+	return { exitCode, codes: codes.length > 1 ? codes.filter((code) => code !== "STARTING") : codes };
 }
 
 /** Starts an HTTP server that stands in for the agent. */
@@ -135,9 +136,32 @@ describe("disco doctor finds", () => {
 		expect(await doctor(await address())).toEqual({ exitCode: 1, codes: [code] });
 	});
 
-	it("CLOCK_DIFFERS", async () => {
+	it("what only the agent knows, such as the record of a killed deployment", () =>
+		found("DEPLOY_UNFINISHED", async () => {
+			const key = "disco/routes/state/deploy/shop/lock";
+			const record = { Author: "ci", Since: new Date().toISOString(), Pending: { "web@n1": [] } };
+			await agent.client.kv.put(key, JSON.stringify(record));
+			return () => agent.client.kv.delete(key);
+		}));
+
+	it("a failure if the agent cannot give its status, although its other endpoints respond", async () => {
 		const passedOn = await startFakeAgent((request, response) => {
-			fetch(`http://${agent.httpAddress}${request.url}`).then(async (reply) => {
+			if (request.url?.startsWith("/v1/disco/verdict")) response.writeHead(500).end("failed");
+			else
+				fetch(`http://${agent.httpAddress}${request.url}`).then(
+					async (reply) => response.end(await reply.text()),
+					response.destroy,
+				);
+		});
+		expect((await doctor(passedOn)).exitCode).toBe(1);
+	});
+
+	it.each([
+		["disco", (url: string) => url.replace(/clock=\d+/, `clock=${Date.now() + 60_000}`)],
+		["Consul", (url: string) => url.replace("/v1/disco/", "/v1/absent/")],
+	])("CLOCK_DIFFERS with %s", async (_, rewrite) => {
+		const passedOn = await startFakeAgent((request, response) => {
+			fetch(`http://${agent.httpAddress}${rewrite(request.url ?? "")}`).then(async (reply) => {
 				const body = Buffer.from(await reply.arrayBuffer());
 				const late = new Date(Date.now() - 60_000).toUTCString();
 				response.writeHead(reply.status, { "Content-Type": "application/json", Date: late }).end(body);

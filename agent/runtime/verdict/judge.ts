@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../lib/api/index.ts";
-import { emptyDoctorFacts, extractSelfFacts, isOnEtcd, type SelfBody } from "../../../lib/api/verdict/agent-facts.ts";
+import { extractSelfFacts, isOnEtcd, type SelfBody } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { routesAfterLoss } from "../../../lib/api/verdict/lost-machines.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
@@ -162,7 +162,6 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		const reportedRoutes = withCrashLoops(mergeRoutesCached(reports), tools);
 
 		const facts = withRunningDeployments({
-			...emptyDoctorFacts,
 			...agent,
 			...datacenterFacts,
 			...(isRemote ? {} : { members }),

@@ -1,4 +1,5 @@
-import type { Problem, ProblemCode, Verdict } from "../../../lib/api/index.ts";
+import type { ProblemCode } from "../../../lib/api/index.ts";
+import type { Finding as Problem } from "../../../lib/api/verdict/finding.ts";
 
 export const routeCodes: readonly ProblemCode[] = ["route-down", "route-refused", "route-degraded", "route-updating"];
 export const serviceCodes: readonly ProblemCode[] = [
@@ -34,20 +35,19 @@ export function formatProblemCode(code: ProblemCode): string {
 	return code.toUpperCase().replaceAll("-", "_");
 }
 
-/**
- * Converts a problem to a finding. All route problems get the code `ROUTE_PROBLEM`, because scripts written for older
- * versions expect that code.
- */
+/** Converts a problem to a finding. All route problems get the code `ROUTE_PROBLEM`. */
 export function toFinding({ Code, Severity, Text, Advice = "" }: Problem): Finding {
 	const code = routeCodes.includes(Code) ? "ROUTE_PROBLEM" : formatProblemCode(Code);
 	const createFinding = Severity === "failure" ? critical : warning;
 	return createFinding(code, Text, Advice);
 }
 
-/**
- * Returns the problems as findings. Problems that summarize a service's health are omitted, because each of its failing
- * checks already has its own finding.
- */
-export function listFindings({ Problems }: Verdict): readonly Finding[] {
-	return Problems.filter(({ Code }) => !serviceCodes.includes(Code)).map(toFinding);
+/** Returns the problems as findings. A service's summary is omitted if its failing checks have their own findings. */
+export function listFindings({ Problems }: { readonly Problems: readonly Problem[] }): readonly Finding[] {
+	const isSummary = ({ Code }: Problem) => serviceCodes.includes(Code);
+	const details = Problems.filter((each) => each.IsDetail === true && !isSummary(each));
+	const detailed = new Set(details.flatMap(({ Subject }) => (Subject?.Kind === "service" ? Subject.Name : [])));
+
+	const isCovered = (each: Problem) => each.IsDetail === true || detailed.has(each.Subject?.Name ?? "");
+	return Problems.filter((each) => !isSummary(each) || !isCovered(each)).map(toFinding);
 }

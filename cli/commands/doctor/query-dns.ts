@@ -1,11 +1,10 @@
 import { Resolver } from "node:dns/promises";
-import type { DnsLookupResult } from "../../../lib/api/verdict/facts.ts";
 import { errorCode } from "../../../lib/errors.ts";
 
-/**
- * Queries the DNS server at `host:port` for the IPv4 address of a name. Returns `found` if the name resolves, `unknown`
- * if the server responds without an address, and `silent` if it does not respond.
- */
+/** `found`: the name resolves. `unknown`: it has no address. `silent`: the DNS server does not respond. */
+export type DnsLookupResult = "found" | "unknown" | "silent";
+
+/** Queries the DNS server at `host:port` for the IPv4 address of a name. */
 export async function queryDns(server: string, name: string): Promise<DnsLookupResult> {
 	const resolver = new Resolver({ timeout: 1_000, tries: 2 });
 	resolver.setServers([server]);

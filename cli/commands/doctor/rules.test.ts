@@ -4,11 +4,25 @@ import type { Facts } from "../../../lib/api/verdict/facts.ts";
 import { healthy, member, server, serverMember } from "../../../lib/api/verdict/testing/facts.ts";
 import { buildVerdict } from "../../../lib/api/verdict/verdict.ts";
 import { formatClusterStatus } from "../status/text.ts";
-import { listFindings } from "./finding.ts";
+import { addLocalChecks } from "./diagnose.ts";
+import type { LocalFacts } from "./local-facts.ts";
 import { formatFindings } from "./report.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
-const findings = (facts: Facts, atMs: number) => listFindings(buildVerdict(facts, atMs));
+const healthyLocally = {
+	domain: "consul.",
+	dns: "found",
+	resolver: undefined,
+	keyrings: [{ pool: "dc1", memberCount: 1, installed: [1], primary: [1] }],
+	checks: [],
+	closedPorts: [],
+	nodes: [{ node: "n1", address: "10.0.0.1", isExternal: false, hasAgentCheck: true, services: [] }],
+} as const;
+
+function findings(facts: Facts & Partial<LocalFacts>, atMs: number) {
+	const local = { ...healthyLocally, ...facts, services: [], clocks: [], certificates: [], unanswered: [] };
+	return addLocalChecks(buildVerdict(facts, atMs), local, atMs).findings;
+}
 
 const etcd = {
 	endpoint: "etcd:2379",
@@ -23,7 +37,7 @@ const disk = (change: Partial<NonNullable<Facts["disk"]>>) => ({
 });
 const announced = (tags: Record<string, string>) => ({ members: [serverMember("n1", 1, tags)] });
 const certificate = (notBeforeMs: number, notAfterMs: number) => ({
-	certificates: [{ source: "a.pem", notBeforeMs, notAfterMs }],
+	certificates: [{ source: "a.pem", notBeforeMs, notAfterMs, isServerCertificate: false }],
 });
 const check = (change: Partial<HealthCheck>) => ({
 	unhealthy: [
@@ -73,7 +87,24 @@ it.each<[string, Partial<Facts>]>([
 	expect(findings({ ...healthy, ...facts }, nowMs)).toEqual([]);
 });
 
-it.each<[string, Partial<Facts>]>([
+it.each<[string, Partial<Facts & LocalFacts>]>([
+	["NOTIFY_FAILED", { notifyFailures: ["the receiver refused"] }],
+	[
+		"SERVICE_DOWN",
+		{
+			summaries: [
+				{
+					Name: "web",
+					Status: "",
+					Reason: "",
+					InstanceCount: 1,
+					InstancesCritical: 1,
+					InstancesWarning: 0,
+					InstancesMaintenance: 0,
+				},
+			] as never,
+		},
+	],
 	["DNS_SILENT", { dns: "silent" }],
 	["DNS_NODE_UNKNOWN", { dns: "unknown" }],
 	["DNS_DENIED", { dns: "unknown", deniesByDefault: true }],

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import type { AgentMember, AutopilotState, LostServer } from "../../../lib/api/index.ts";
 import { buildServerFacts } from "../../../lib/api/verdict/agent-facts.ts";
-import type { KeyringFact, ServerFact } from "../../../lib/api/verdict/facts.ts";
+import type { ServerFact } from "../../../lib/api/verdict/facts.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
 /**
@@ -22,8 +22,8 @@ export async function readServers(
 }
 
 /**
- * Reads the failed servers that Autopilot has removed from the Raft configuration. Consul and older versions of disco
- * do not track them, so the list is then empty.
+ * Reads the failed servers that Autopilot has removed from the Raft configuration. Consul does not track them, so the
+ * list is then empty.
  */
 export async function readLostServers(
 	client: Client,
@@ -31,6 +31,16 @@ export async function readLostServers(
 ): Promise<readonly LostServer[]> {
 	const { body } = await client.call({ path: "/v1/operator/autopilot/state", query: { lost: true }, ...limit });
 	return (JSON.parse(body.toString("utf8")) as AutopilotState).LostServers ?? [];
+}
+
+/** Shows whether the members of a gossip pool have the same encryption keys. */
+export interface KeyringFact {
+	readonly pool: string;
+	readonly memberCount: number;
+	/** For each key, the number of members that have installed it. The keys themselves are secret and are not stored. */
+	readonly installed: readonly number[];
+	/** For each primary key, the number of members that use it. */
+	readonly primary: readonly number[];
 }
 
 /** Reads how many members have each gossip key. Fails if the members cannot be queried. */

@@ -2,8 +2,8 @@ import { hostPort } from "../../net/ip-address.ts";
 import { joinCodes } from "../problems.ts";
 import type { EtcdFact, Facts, MemberFact, ServerFact } from "./facts.ts";
 
-// Converts API responses into `Facts`, the input of the rules that detect problems. Both the agent and the commands
-// that query it use this module.
+// Converts API responses into `Facts`, the input of the rules that detect problems. The agent uses this module, and so
+// does `disco status` with Consul.
 
 /** The gossip status of a live member. */
 const aliveStatus = 1;
@@ -12,19 +12,6 @@ const aliveStatus = 1;
  * member.
  */
 const unknownNode = "(unknown)";
-
-/**
- * Empty values for the facts that only `disco doctor` collects, because they are slow to read or require the user's
- * machine.
- */
-export const emptyDoctorFacts = {
-	dns: undefined,
-	resolver: undefined,
-	keyrings: [],
-	checks: [],
-	closedPorts: [],
-	nodes: [],
-} as const satisfies Partial<Facts>;
 
 /** The fields of `/v1/agent/self` from which facts are derived. */
 export interface SelfBody {
@@ -59,7 +46,6 @@ export function extractSelfFacts({
 		remoteExec: debug["DisableRemoteExec"] === false,
 		writersAllowed: toStrings(debug["AllowWriteHTTPFrom"]),
 		deniesByDefault: stats["consul"]?.["acl"] === "enabled" && readDefaultPolicy(debug) !== "allow",
-		domain: String(debug["DNSDomain"] ?? "consul."),
 		etcd: parseEtcdStats(stats["etcd"]),
 		nameConflicts: (stats["serf_lan"]?.["name_conflicts"] ?? "").split("; ").filter((each) => each !== ""),
 		joinFailure: parseJoinFailure(stats["serf_lan"]),

@@ -1,6 +1,5 @@
 import type { DeploymentProgress } from "../../catalog/deployments.ts";
 import type {
-	AgentCheck,
 	AgentMember,
 	AgentService,
 	BriefServiceSummary,
@@ -21,25 +20,6 @@ export type CheckFact = Pick<
 	HealthCheck,
 	"Node" | "CheckID" | "Name" | "Status" | "Notes" | "Output" | "ServiceID" | "ServiceName"
 >;
-
-/** `found`: the name resolves. `unknown`: it has no address. `silent`: the DNS server does not respond. */
-export type DnsLookupResult = "found" | "unknown" | "silent";
-
-/** A node in the catalog, with the fields that the rules need. */
-export interface NodeFact {
-	readonly node: string;
-	readonly address: string;
-	/** Whether the node is marked as external, which means that it is not expected to run an agent. */
-	readonly isExternal: boolean;
-	readonly services: readonly {
-		readonly id: string;
-		readonly name: string;
-		readonly address: string;
-		readonly port: number;
-	}[];
-	/** Whether the node has the `serfHealth` check, which shows that it runs an agent. */
-	readonly hasAgentCheck: boolean;
-}
 
 /** A server in the Raft configuration, as the queried agent sees it. */
 export interface ServerFact {
@@ -70,16 +50,6 @@ export interface EtcdFact {
 	readonly hasNoSpace: boolean;
 }
 
-/** Shows whether the members of a gossip pool have the same encryption keys. */
-export interface KeyringFact {
-	readonly pool: string;
-	readonly memberCount: number;
-	/** For each key, the number of members that have installed it. The keys themselves are secret and are not stored. */
-	readonly installed: readonly number[];
-	/** For each primary key, the number of members that use it. */
-	readonly primary: readonly number[];
-}
-
 /** The difference between another machine's clock and the local clock. HTTP dates are accurate only to the second. */
 export interface ClockFact {
 	readonly name: string;
@@ -94,8 +64,8 @@ export interface FailedRequest {
 }
 
 /**
- * All the data in which the rules (see `rules/`) look for problems. It is read once, before any rule runs. Facts that
- * are slow to read in a large datacenter are collected only by `disco doctor`.
+ * All the data in which the rules (see `rules/`) look for problems. The agent reads it once, before any rule runs. No
+ * field is optional, because a forgotten fact would silently switch its rule off.
  */
 export interface Facts {
 	readonly datacenter: string;
@@ -117,7 +87,7 @@ export interface Facts {
 	readonly dataDir: string;
 	readonly advertiseAddress: string;
 	/** Whether the machine had the advertise address when the agent started, but has since lost it. */
-	readonly isAddressGone?: boolean;
+	readonly isAddressGone: boolean;
 	readonly httpAddresses: readonly string[];
 	/** Whether script checks can be registered through the HTTP API (`enable_script_checks`). */
 	readonly remoteScripts: boolean;
@@ -129,16 +99,11 @@ export interface Facts {
 	readonly machineAddresses: readonly string[];
 	/** Whether ACLs are enabled with a default policy of deny. */
 	readonly deniesByDefault: boolean;
-	readonly domain: string;
-	/** The result of looking up the agent's own node in the agent's DNS; undefined if DNS is off or was not queried. */
-	readonly dns: DnsLookupResult | undefined;
-	/** The result of the same lookup through the DNS server that the `-resolver` flag specifies. */
-	readonly resolver: { readonly address: string; readonly answer: DnsLookupResult } | undefined;
 	readonly members: readonly MemberFact[];
 	/** The servers in the Raft configuration; empty if no server could be queried. */
 	readonly servers: readonly ServerFact[];
 	/** The reason why `servers` is empty, if the request for them failed. */
-	readonly serversError?: string | undefined;
+	readonly serversError: string | undefined;
 	/** Failed servers that autopilot removed, or the reason why the leader did not list them. */
 	readonly lostServers: readonly LostServer[] | { readonly error: string };
 	/**
@@ -159,11 +124,8 @@ export interface Facts {
 	readonly isLogStopped: boolean;
 	/** How often the leader changed in the last ten minutes; undefined if the agent does not track this. */
 	readonly leaderChanges: number | undefined;
-	readonly keyrings: readonly KeyringFact[];
 	/** The services that are registered with the queried agent. */
 	readonly services: readonly Pick<AgentService, "ID" | "Service" | "Address" | "Port" | "Meta">[];
-	/** The checks that are registered with the queried agent. */
-	readonly checks: readonly AgentCheck[];
 	/**
 	 * The checks in the datacenter that are not passing. If the catalog cannot be read, only the queried agent's checks
 	 * are included.
@@ -172,7 +134,7 @@ export interface Facts {
 	/** The services of the datacenter; undefined if the catalog cannot be read. */
 	readonly summaries: readonly BriefServiceSummary[] | undefined;
 	/** Why the last message to a receiver of `DISCO_NOTIFY` was not delivered. Only the agent itself knows this. */
-	readonly notifyFailures?: readonly string[];
+	readonly notifyFailures: readonly string[];
 	/**
 	 * The tools (such as registrators and template runners) whose agents the token may read, and the balancers among
 	 * them.
@@ -183,18 +145,15 @@ export interface Facts {
 	readonly knowsAllTools: boolean;
 	readonly routes: readonly MergedRoute[];
 	/** The deployment progress of each project whose lock is not held by a running `disco deploy`. */
-	readonly deployments?: ReadonlyMap<string, DeploymentProgress>;
+	readonly deployments: ReadonlyMap<string, DeploymentProgress>;
 	/** The same for each project whose lock is held. */
-	readonly runningDeployments?: ReadonlyMap<string, DeploymentProgress>;
+	readonly runningDeployments: ReadonlyMap<string, DeploymentProgress>;
 	/** Whether ACLs have filtered out any agents, nodes or services. */
 	readonly isFiltered: boolean;
 	/** The requests for facts that failed. */
 	readonly unanswered: readonly FailedRequest[];
 	/** The things that cannot be checked from this machine or with this token. They are not failures. */
 	readonly unchecked: readonly string[];
-	/** IDs of the queried agent's services whose address refuses connections. */
-	readonly closedPorts: readonly string[];
-	readonly nodes: readonly NodeFact[];
 	readonly disk: DiskFact | undefined;
 	readonly process: ProcessFact | undefined;
 	readonly certificates: readonly CertificateFact[];

@@ -9,7 +9,7 @@ export interface CertificateFact {
 	readonly notBeforeMs: number;
 	readonly notAfterMs: number;
 	/** Whether a server presents it to other agents. */
-	readonly isServerCertificate?: boolean;
+	readonly isServerCertificate: boolean;
 }
 
 /** Parses the first certificate in PEM data. Throws if there is no certificate. */
@@ -59,5 +59,5 @@ export function readServedCertificate(
 }
 
 function toFact(source: string, { validFrom, validTo }: X509Certificate): CertificateFact {
-	return { source, notBeforeMs: Date.parse(validFrom), notAfterMs: Date.parse(validTo) };
+	return { source, notBeforeMs: Date.parse(validFrom), notAfterMs: Date.parse(validTo), isServerCertificate: false };
 }

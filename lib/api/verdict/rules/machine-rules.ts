@@ -16,69 +16,19 @@ const openFilesMin = 4_096;
 const openFilesShareMax = 0.8;
 /** A certificate that expires sooner than this causes a warning. */
 export const certificateLeftMsMin = 14 * 24 * 3_600_000;
-const renewalAdvice =
+export const renewalAdvice =
 	"create a new certificate (disco tls cert create), replace the old one with it, and run disco reload";
 
-/** Rules about the agent's machine, its DNS and certificates. */
+/** Rules about the agent's machine and certificates. */
 export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	findNotifyFailures,
-	findDnsProblems,
-	findResolverProblems,
 	findDiskProblems,
 	findOpenFileProblems,
 	findAgentCertificateProblems,
 ];
 
-function findNotifyFailures({ notifyFailures = [] }: Facts): readonly Finding[] {
+function findNotifyFailures({ notifyFailures }: Facts): readonly Finding[] {
 	return notifyFailures.map((text) => warning("notify-failed", text, "disco notify test"));
-}
-
-/** Explains why the agent's DNS server could not resolve the agent's own node. */
-function findDnsProblems({ dns, node, domain, leader, deniesByDefault, revision }: Facts): readonly Finding[] {
-	if (dns === "silent")
-		return [
-			failure(
-				"dns-silent",
-				"the agent's DNS is not responding",
-				"check whether a firewall blocks its UDP port, and check the ports.dns and addresses.dns settings",
-			),
-		];
-
-	if (dns === "unknown" && leader !== "" && deniesByDefault) {
-		// Consul agents have no dedicated DNS token, so they need the default token instead.
-		const token = revision.startsWith("disco") ? "dns" : "default";
-		return [
-			warning(
-				"dns-denied",
-				"DNS lookups find nothing, because the agent has no token that can read nodes and services",
-				`create a token with disco acl token create -templated-policy builtin/dns, write its SecretID to a file, and run disco acl set-agent-token ${token} @FILE`,
-			),
-		];
-	}
-
-	// Without a leader, lookups are expected to fail, and the `no-leader` problem already reports the cause.
-	if (dns === "unknown" && leader !== "")
-		return [
-			failure(
-				"dns-node-unknown",
-				`the server at the agent's DNS address cannot resolve ${node}.node.${domain}`,
-				"check whether another program is listening there (ss -lunp), and check the agent's log to see why it cannot register its node",
-			),
-		];
-
-	return [];
-}
-
-function findResolverProblems({ resolver, domain }: Facts): readonly Finding[] {
-	if (resolver === undefined || resolver.answer === "found") return [];
-
-	return [
-		warning(
-			"dns-not-forwarded",
-			`the resolver ${resolver.address} does not forward queries for ${domain} to the agent (${resolver.answer})`,
-			`forward ${domain} to the agent's DNS port: use a server line in dnsmasq, a stub-zone in unbound, or Domains in systemd-resolved`,
-		),
-	];
 }
 
 /** Reports an open-file limit that is nearly exhausted (a failure) or merely low (a warning). */
@@ -116,8 +66,8 @@ function findDiskProblems({ disk, members, node }: Facts): readonly Finding[] {
 
 	if (!isWritable) {
 		const advice =
-			"run disco doctor as the agent's user; if the agent cannot write either, make that user the directory's owner (chown)";
-		problems.push(failure("folder-unwritable", `this user cannot write to ${dir}`, advice));
+			"make the agent's user the directory's owner (chown). With Consul, first run this command as that user";
+		problems.push(failure("folder-unwritable", `the data directory ${dir} is not writable`, advice));
 	}
 
 	const isWritableByOthers = (mode & 0o022) !== 0;
@@ -138,7 +88,7 @@ function describeLowSpace({ freeBytes, freeFiles }: NonNullable<Facts["disk"]>):
 
 /** Reports a certificate that has expired, is not valid yet, or expires soon. */
 export function certificateProblems(
-	{ source, notBeforeMs, notAfterMs }: CertificateFact,
+	{ source, notBeforeMs, notAfterMs }: Omit<CertificateFact, "isServerCertificate">,
 	renewAdvice: string,
 	nowMs: number,
 ): readonly Finding[] {

@@ -23,7 +23,6 @@ export const memberRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	findDuplicateIds,
 	findAdvertisedLoopback,
 	findLostAddress,
-	findGossipKeyMismatches,
 ];
 
 /**
@@ -47,7 +46,7 @@ function findJoinFailure(facts: Facts): readonly Finding[] {
 	return [failure(cause.code, text, cause.advice, about("node", facts.node))];
 }
 
-function findClockSkew({ clocks }: Facts): readonly Finding[] {
+export function findClockSkew({ clocks }: Pick<Facts, "clocks">): readonly Finding[] {
 	return clocks
 		.filter(({ aheadMs }) => Math.abs(aheadMs) > clockDifferenceMsMax)
 		.map(({ name, aheadMs }) => {
@@ -122,21 +121,6 @@ function findLostAddress({ isAddressGone, advertiseAddress, node }: Facts): read
 	const advice =
 		"restart the agent (with disco-edge: docker restart disco), so that it uses the new address. If -bind or -advertise specifies the old address, change it first";
 	return [failure("address-gone", text, advice, about("node", node))];
-}
-
-/** Reports pools in which some members lack a gossip key, or in which members use different primary keys. */
-function findGossipKeyMismatches({ keyrings }: Facts): readonly Finding[] {
-	return keyrings
-		.filter(
-			({ installed, primary, memberCount }) => installed.some((count) => count < memberCount) || primary.length > 1,
-		)
-		.map(({ pool }) =>
-			warning(
-				"gossip-keys-differ",
-				`the members of pool ${pool} do not all have the same gossip keys; an agent without the primary key loses contact`,
-				"run disco keyring -list to see how many members have each key. Install the primary key everywhere (-install), switch to it (-use), and only then remove the others (-remove)",
-			),
-		);
 }
 
 /** Returns the last line of a join error, which lists one failure per address, without the line's bullet. */

@@ -86,7 +86,7 @@ function diagnoseMissingLeader(facts: Facts, nowMs: number): readonly Finding[] 
 	const text = "there is no leader, so nothing can be written";
 
 	const hasExpiredCertificate = facts.certificates.some(
-		({ isServerCertificate, notAfterMs }) => isServerCertificate === true && notAfterMs <= nowMs,
+		({ isServerCertificate, notAfterMs }) => isServerCertificate && notAfterMs <= nowMs,
 	);
 	if (hasExpiredCertificate) {
 		return [

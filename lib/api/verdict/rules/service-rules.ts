@@ -5,21 +5,15 @@ import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 import { hideSecrets } from "../hide-secrets.ts";
 import { hasInstanceCounts } from "../service-rows.ts";
-import { isLoopbackOrSocket } from "./addresses.ts";
 import { findStartingServices } from "./health-rules.ts";
 
 type Check = Facts["unhealthy"][number];
 
-/** Rules about the checks, services and nodes in the catalog. */
+/** Rules about the checks in the catalog, and the names of the queried agent and its services. */
 export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	findFailingChecks,
-	findClosedPorts,
 	findInvalidServiceNames,
 	findInvalidNodeName,
-	findOrphanedServices,
-	findOrphanedNodes,
-	findDuplicateNodeAddresses,
-	findDuplicateInstances,
 ];
 
 function findFailingChecks({ unhealthy, summaries, tools }: Facts): readonly Finding[] {
@@ -41,22 +35,6 @@ function findFailingChecks({ unhealthy, summaries, tools }: Facts): readonly Fin
 				: { ...found, ...about("service", check.ServiceName), ...detailMark },
 		),
 	);
-}
-
-/**
- * Reports services whose port refuses connections. Services with a check are skipped, because the check is more
- * reliable than a single connection attempt from here.
- */
-function findClosedPorts({ services, closedPorts, checks }: Facts): readonly Finding[] {
-	return services
-		.filter(({ ID }) => closedPorts.includes(ID) && !checks.some(({ ServiceID }) => ServiceID === ID))
-		.map(({ ID, Address, Port }) =>
-			failure(
-				"port-closed",
-				`clients are sent to service ${ID}, but nothing is listening at ${Address || "the node's address"}:${Port}`,
-				"start the program, deregister the service, or add a check to the service",
-			),
-		);
 }
 
 function findInvalidServiceNames({ services }: Facts): readonly Finding[] {
@@ -83,69 +61,6 @@ function findInvalidNodeName({ node }: Facts): readonly Finding[] {
 			about("node", node),
 		),
 	];
-}
-
-/**
- * Reports services that the catalog lists on the queried agent's node, but that are not registered with the agent. The
- * `consul` service is exempt, because the leader writes it directly to the catalog.
- */
-function findOrphanedServices({ nodes, node, services }: Facts): readonly Finding[] {
-	const localIds = new Set(services.map(({ ID }) => ID));
-	const catalogServices = nodes.find((each) => each.node === node)?.services ?? [];
-
-	return catalogServices
-		.filter(({ id, name }) => !localIds.has(id) && name !== "consul")
-		.map(({ id }) =>
-			warning(
-				"service-orphaned",
-				`the catalog has service ${id} on this node, but the agent does not`,
-				"the agent removes the catalog entry within two minutes; if the entry remains, check the agent's log",
-			),
-		);
-}
-
-function findOrphanedNodes({ nodes }: Facts): readonly Finding[] {
-	return nodes
-		.filter((each) => !each.hasAgentCheck && !each.isExternal && each.services.length > 0)
-		.map(({ node }) =>
-			warning(
-				"node-orphaned",
-				`node ${node} has services, but no agent that checks them`,
-				'remove it (PUT /v1/catalog/deregister), or mark it with external-node = "true" in its Meta',
-			),
-		);
-}
-
-function findDuplicateNodeAddresses({ nodes }: Facts): readonly Finding[] {
-	return findDuplicates(nodes.map(({ node, address }) => [address, node])).map(([address, names]) =>
-		warning(
-			"node-address-double",
-			`nodes ${names.join(", ")} have the same address ${address}`,
-			"remove the nodes that no longer exist; every agent needs its own address",
-		),
-	);
-}
-
-/** Reports instances of one service that are registered with the same address and port. */
-function findDuplicateInstances({ nodes }: Facts): readonly Finding[] {
-	const instances = nodes.flatMap((each) =>
-		each.services
-			.filter(({ port }) => port > 0)
-			.map(({ id, name, address, port }): [string, string] => {
-				// A loopback address refers to a different machine on each node, so the node is part of the endpoint.
-				const nodeSuffix = isLoopbackOrSocket(address) ? ` of node ${each.node}` : "";
-				const endpoint = `${name} ${address || each.address}:${port}${nodeSuffix}`;
-				return [endpoint, `${each.node}/${id}`];
-			}),
-	);
-
-	return findDuplicates(instances).map(([endpoint, ids]) =>
-		warning(
-			"instance-double",
-			`${endpoint} is registered ${ids.length} times: ${ids.join(", ")}`,
-			"this address receives more than its share of the requests; deregister all but one of these instances",
-		),
-	);
 }
 
 /**
@@ -233,17 +148,4 @@ function lastLine({ Output, Notes }: Check): string {
  */
 function isDnsLabel(name: string): boolean {
 	return /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/i.test(name);
-}
-
-/** Returns the keys that occur more than once, each with all its values. */
-function findDuplicates(
-	pairs: readonly (readonly [string, string])[],
-): readonly (readonly [string, readonly string[]])[] {
-	const groups = new Map<string, string[]>();
-	for (const [key, value] of pairs) {
-		const group = groups.get(key);
-		if (group === undefined) groups.set(key, [value]);
-		else group.push(value);
-	}
-	return [...groups].filter(([, values]) => values.length > 1);
 }

@@ -12,7 +12,7 @@ export const unknownRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	findRemoteDatacenter,
 ];
 
-function findFailedRequests({ unanswered, leader }: Facts): readonly Finding[] {
+export function findFailedRequests({ unanswered, leader }: Pick<Facts, "unanswered" | "leader">): readonly Finding[] {
 	// Without a leader, requests are expected to fail, and the `no-leader` problem reports the cause.
 	if (leader === "") return [];
 
