@@ -16,10 +16,11 @@ interface Run {
 	readonly signal?: readonly [signal: number | undefined, timeMs: number];
 	readonly isUnwatched?: boolean;
 	readonly hasNoService?: boolean;
+	readonly bootMs?: number;
 }
 
-function afterRun({ exitCode, isOutOfMemory, policy, signal, isUnwatched, hasNoService }: Run): Crashes {
-	const crashes = new Crashes();
+function afterRun({ exitCode, isOutOfMemory, policy, signal, isUnwatched, hasNoService, bootMs = 0 }: Run): Crashes {
+	const crashes = new Crashes(() => bootMs);
 	crashes.running("c", hasNoService ? [] : instances);
 	if (isUnwatched) crashes.streamOpened();
 
@@ -42,7 +43,7 @@ it.each<[string, Run]>([
 	["an error that was not watched", { exitCode: 1, isUnwatched: true }],
 	["a lack of memory that was not watched", { exitCode: 137, isOutOfMemory: true, isUnwatched: true }],
 ])("%s is a crash", (_, run) => {
-	expect(afterRun(run).problems()).toMatchObject([
+	expect(afterRun(run).problems(new Set())).toMatchObject([
 		{ Code: "container-crashed", Container: "web-2", Instances: instances },
 	]);
 });
@@ -55,11 +56,23 @@ it.each<[string, Run]>([
 	["a fatal docker kill -s HUP", { exitCode: 129, signal: [1, endMs - 1] }],
 	["a SIGTERM of the machine", { exitCode: 143 }],
 	["a SIGKILL that was not watched", { exitCode: 137, isUnwatched: true }],
-	["a power failure", { exitCode: 255, isUnwatched: true }],
+	["a power cut before the last boot", { exitCode: 255, isUnwatched: true, bootMs: endMs + 1 }],
+	["a power cut with a restart policy", { exitCode: 255, isUnwatched: true, policy: { Name: "always" } }],
+	["a power cut of a container without services", { exitCode: 255, isUnwatched: true, hasNoService: true }],
+	["docker stop of a program that then exits with 255", { exitCode: 255, signal: [15, endMs], isUnwatched: true }],
 	["staying down despite a restart policy", { exitCode: 1, policy: { Name: "unless-stopped" }, isUnwatched: true }],
 	["an error of a container without services", { exitCode: 1, hasNoService: true }],
 ])("%s is not a crash", (_, run) => {
-	expect(afterRun(run).problems()).toEqual([]);
+	expect(afterRun(run).problems(new Set())).toEqual([]);
+});
+
+it("a container that a power cut has left stopped is reported until another one provides its service", () => {
+	const crashes = afterRun({ exitCode: 255, isUnwatched: true, bootMs: endMs - 5_000 });
+
+	expect(crashes.problems(new Set(["other"]))).toMatchObject([
+		{ Code: "container-crashed", Container: "web-2", Advice: expect.stringContaining("--restart unless-stopped") },
+	]);
+	expect(crashes.problems(new Set(["web"]))).toEqual([]);
 });
 
 it("a crash stays through listings and reconnections, and needs no second inspection", () => {
@@ -67,8 +80,8 @@ it("a crash stays through listings and reconnections, and needs no second inspec
 	crashes.streamOpened();
 
 	expect(crashes.listed(listing(137))).toEqual([]);
-	expect(crashes.problems()).toHaveLength(1);
-	expect(new Crashes().listed(listing(137))).toEqual(["c"]);
+	expect(crashes.problems(new Set())).toHaveLength(1);
+	expect(new Crashes(() => 0).listed(listing(137))).toEqual(["c"]);
 });
 
 it.each<[string, (crashes: Crashes) => unknown]>([
@@ -79,12 +92,12 @@ it.each<[string, (crashes: Crashes) => unknown]>([
 ])("%s ends the problem", (_, act) => {
 	const crashes = afterRun({ exitCode: 1 });
 	act(crashes);
-	expect(crashes.problems()).toEqual([]);
+	expect(crashes.problems(new Set())).toEqual([]);
 });
 
 it("a crashed container counts in its routes", () => {
 	const route = { Service: "web", State: "ok", Ready: 1, Total: 1, Problems: [], Instances: [] };
-	const tool = { Node: "m1", Problems: afterRun({ exitCode: 137, isOutOfMemory: true }).problems() };
+	const tool = { Node: "m1", Problems: afterRun({ exitCode: 137, isOutOfMemory: true }).problems(new Set()) };
 
 	expect(withCrashLoops([route as unknown as MergedRoute], [tool as Tool])).toMatchObject([
 		{

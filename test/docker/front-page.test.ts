@@ -80,7 +80,7 @@ describe("one container for everything", () => {
 		containers.push(id);
 		return id;
 	};
-	const startApi = () => run(guideLine("docker run -d -e SERVICE_5000_NAME=api"));
+	const startApi = () => run(guideLine("docker run -d --restart unless-stopped -e SERVICE_5000_NAME=api"));
 	const apis: string[] = [];
 
 	beforeAll(async () => {
