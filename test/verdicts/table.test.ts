@@ -157,6 +157,20 @@ it("one slow response does not excuse a later hang whose clients give up sooner"
 	expect(site.verdict).toBe("warning");
 });
 
+it("a hang ends with its repair, although nobody asks for the same pages again", async () => {
+	const site = new RecordedSite(() => ({ status: 200 }), 1);
+	site.every(1_000, (round) => site.visit(`user ${round % 5}`, `/orders/${round}`, 8_000));
+	await site.run(40);
+
+	site.application = (path) => (path === "/" ? { status: 200 } : hang);
+	await site.run(75);
+	expect(site.verdict).toBe("warning");
+
+	site.application = () => ({ status: 200 });
+	await site.run(600);
+	expect(site.verdict).toBe("all right");
+});
+
 it.each([
 	[25_000, undefined],
 	[Infinity, expect.stringContaining("unanswered")],
