@@ -76,7 +76,6 @@ export function openSession(options: {
 	const announcement = config.once || config.compat ? {} : { tool };
 	const client: Client = createClient({
 		...config.client,
-		quickReads: true,
 		onAllHidden: createHiddenEntriesWarner(options.logger),
 		...announcement,
 	});

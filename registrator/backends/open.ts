@@ -64,7 +64,7 @@ export function openBackend(uri: string, environment: Environment, options: Back
 
 	const fromEnvironment = {
 		...clientOptions(environment, options.tokenFile),
-		...(options.tool === undefined ? {} : { tool: options.tool, quickReads: true }),
+		...(options.tool === undefined ? {} : { tool: options.tool }),
 		timeoutMs: responseMsMax,
 	};
 

@@ -43,7 +43,7 @@ export async function openSource(
 	const options = compat ? agentOptions(consul) : withToolAccess(agentOptions(consul), process.env);
 	const hasToken = Boolean(options.token ?? options.tokenFile);
 	return {
-		client: createClient({ ...options, quickReads: true, onAllHidden, ...(tool === undefined ? {} : { tool }) }),
+		client: createClient({ ...options, onAllHidden, ...(tool === undefined ? {} : { tool }) }),
 		withHiddenReadCheck: (client) => (compat ? client : refuseHiddenReads(client, { hasToken, clock: nodeClock })),
 		// The address may come from the user's login profile. Child processes receive that address, but not the profile's
 		// token.
