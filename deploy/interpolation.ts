@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import type { CommandIo } from "../lib/terminal/command-io.ts";
+import { decodeLossy } from "../lib/text/index.ts";
 import { readAssignments } from "../registrator/sources/compose/env-file.ts";
 import { isSecretName } from "./redactor.ts";
 
@@ -43,7 +44,7 @@ export function withParents(directory: string): readonly string[] {
 export function readVariables(path: string): Environment {
 	const variables = new Map<string, string>();
 	try {
-		const content = statSync(path).isFile() ? readFileSync(path, "utf8").replace(/^\uFEFF/, "") : "";
+		const content = statSync(path).isFile() ? decodeLossy(readFileSync(path)) : "";
 		for (const { name, text, isLiteral } of readAssignments(content))
 			if (text !== undefined) variables.set(name, isLiteral ? text : text.replaceAll("$$", "$"));
 	} catch {

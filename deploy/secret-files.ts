@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { errorCode } from "../lib/errors.ts";
+import { decodeLossy } from "../lib/text/index.ts";
 import type { Project, Variables } from "./plan/project.ts";
 
 const sizeBytesMax = 1024 * 1024;
@@ -22,7 +23,7 @@ function appendBareValues(text: string): string {
 function readSmallFile(path: string): string | null {
 	try {
 		const stats = statSync(path);
-		return stats.isFile() && stats.size <= sizeBytesMax ? readFileSync(path, "utf8") : null;
+		return stats.isFile() && stats.size <= sizeBytesMax ? decodeLossy(readFileSync(path)) : null;
 	} catch (error) {
 		// Docker mounts the file, so it may exist only on the Docker host, or be readable only by root.
 		if (["ENOENT", "EACCES", "ENOTDIR"].includes(errorCode(error) ?? "")) return null;

@@ -184,11 +184,11 @@ describe("disco validate", () => {
 			Buffer.from(`\ufeff${text}`),
 			Buffer.from(`\ufeff${text}`, "utf16le"),
 			Buffer.from(`\ufeff${text}`, "utf16le").swap16(),
-			Buffer.from(text, "utf16le"),
 		]) {
 			expect(validate(bytes).nodeName).toBe("käse");
 		}
 		expect(() => validate(Buffer.from(text, "latin1"))).toThrow(/a\.hcl, line 2: not UTF-8/);
+		expect(() => validate(Buffer.from(text, "utf16le"))).toThrow(/a\.hcl, line 1: .*without a byte-order mark/);
 		expect(() => validate(Buffer.alloc(100))).toThrow(/a\.hcl: .*zero bytes/);
 	});
 });

@@ -3,6 +3,7 @@ import type { Disk } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
+import { decodeLossy } from "../../lib/text/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints } from "../endpoints/index.ts";
 import { selectorFilter } from "../http/index.ts";
@@ -86,7 +87,7 @@ function createResetFile(dir: string, disk: Disk, logger: Logger): ResetFile {
 				const content = await disk.read(path);
 				if (content === undefined) return 0;
 
-				const index = /^\s*(\d{1,15})\b/.exec(new TextDecoder().decode(content))?.[1];
+				const index = /^\s*(\d{1,15})\b/.exec(decodeLossy(content))?.[1];
 				if (index !== undefined) return Number(index);
 				logger.error(
 					"acl-bootstrap-reset does not contain a reset index; use the index from the rejected bootstrap request",

@@ -1,6 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { errorMessage } from "../../lib/errors.ts";
-import { utf16Order } from "../../lib/text/index.ts";
+import { decodeLossy } from "../../lib/text/index.ts";
 
 /** The certificates and private keys of one file. */
 export interface PemFile {
@@ -17,9 +17,9 @@ const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
  * surrounding text.
  */
 export function parsePemFile(bytes: Buffer): PemFile {
-	// PEM uses only ASCII characters, so removing the zero bytes is enough to decode UTF-16.
-	const text =
-		utf16Order(bytes) === undefined ? bytes.toString("latin1") : bytes.toString("latin1").replaceAll("\0", "");
+	const text = decodeLossy(bytes);
+	if (text.includes("B\0E\0G\0I\0N"))
+		return { certificates: [], keys: [], problem: "it is UTF-16 text without a byte-order mark; save it as UTF-8" };
 
 	const certificates: X509Certificate[] = [];
 	const keys: KeyObject[] = [];

@@ -68,13 +68,11 @@ it("does not repeat requests that `close` ended", async () => {
 		arrived = resolve;
 	});
 
-	const { client, server } = await serve(
-		({ url }, response) => {
-			urls.push(url);
-			if (url === "/v1/never") arrived();
-			else response.end("{}");
-		},
-	);
+	const { client, server } = await serve(({ url }, response) => {
+		urls.push(url);
+		if (url === "/v1/never") arrived();
+		else response.end("{}");
+	});
 
 	await client.request({ path: "/v1/a" });
 	const reading = expect(client.request({ path: "/v1/never" })).rejects.toMatchObject({ code: "AGENT_UNREACHABLE" });

@@ -12,11 +12,14 @@ describe("decodeText", () => {
 		["a byte-order mark", Buffer.from(`\ufeff${text}`)],
 		["UTF-16", utf16(`\ufeff${text}`)],
 		["UTF-16, big-endian", swap(utf16(`\ufeff${text}`))],
-		["UTF-16 without a mark", utf16(text)],
-		["UTF-16 without a mark, big-endian", swap(utf16(text))],
 		["Windows line ends", Buffer.from(text.replaceAll("\n", "\r\n"))],
 	])("reads %s", (_name, content) => {
 		expect(decodeText(content, "f")).toBe(text);
+	});
+
+	it("keeps a replacement character that the file contains", () => {
+		expect(decodeText(Buffer.from("a\ufffd"), "f")).toBe("a\ufffd");
+		expect(decodeText(utf16("\ufeffa\ufffd"), "f")).toBe("a\ufffd");
 	});
 
 	it("keeps Windows line ends on request, and carriage returns inside of lines", () => {
@@ -27,12 +30,14 @@ describe("decodeText", () => {
 	});
 
 	it.each([
-		["Latin-1", bytes("a\nb\nZ\xfcrich"), "f.hcl, line 3: not UTF-8 text (byte 0xfc); save it as UTF-8"],
-		["Latin-1 that begins like UTF-8", bytes("\xc3\xa9 caf\xe9s"), "f.hcl, line 1: not UTF-8 text (byte 0xe9)"],
-		["a cut character", bytes("a\xc3"), "f.hcl, line 1: not UTF-8 text (byte 0xc3)"],
+		["Latin-1", bytes("a\nb\nZ\xfcrich"), "f.hcl, line 3: not UTF-8 text; save it as UTF-8"],
+		["Latin-1 that begins like UTF-8", bytes("\xc3\xa9 caf\xe9s"), "f.hcl, line 1: not UTF-8 text"],
+		["a cut character", bytes("a\xc3"), "f.hcl, line 1: not UTF-8 text"],
 		["zero bytes", new Uint8Array(512), "f.hcl: the file contains only zero bytes"],
 		["a zero byte", bytes("abc\nabc\0abc"), "f.hcl, line 2: zero byte"],
-		["half of a UTF-16 character", bytes("\xff\xfea\0b"), "f.hcl: not UTF-8 text"],
+		["half of a UTF-16 character", bytes("\xff\xfea\0b"), "f.hcl, line 1: not UTF-8 text"],
+		["UTF-16 without a mark", utf16(text), "f.hcl, line 1: zero byte (UTF-16 without a byte-order mark"],
+		["UTF-16 without a mark, big-endian", swap(utf16(text)), "UTF-16 without a byte-order mark"],
 		["UTF-32", bytes("\xff\xfe\0\0a\0\0\0"), "UTF-32"],
 	])("refuses %s", (_name, content, message) => {
 		expect(() => decodeText(content, "f.hcl")).toThrow(message);

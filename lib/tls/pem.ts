@@ -3,7 +3,7 @@ import { readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../errors.ts";
 import { readBytesSync } from "../node/read-text.ts";
-import { stripByteOrderMark, utf16Order } from "../text/index.ts";
+import { decodeLossy, textEncoding } from "../text/index.ts";
 
 const fileBytesMax = 4 * 1024 * 1024;
 /** Maximum depth of subdirectories in a CA directory. */
@@ -77,9 +77,11 @@ export function readPemText(path: string): string {
 }
 
 function decodePem(bytes: Buffer): string {
-	// Reject UTF-16, because other programs that use the same file could not read it either.
-	if (utf16Order(bytes) !== undefined) throw new Error("it is UTF-16 text; save it as UTF-8");
-	return stripByteOrderMark(bytes.toString("utf8"));
+	const text = decodeLossy(bytes);
+	// Reject UTF-16 with or without a mark, because other programs that use the same file could not read it either.
+	if (textEncoding(bytes) !== "utf-8" || text.includes("B\0E\0G\0I\0N"))
+		throw new Error("it is UTF-16 text; save it as UTF-8");
+	return text;
 }
 
 function isDerCertificate(bytes: Buffer): boolean {

@@ -1,5 +1,5 @@
 import { readBytesSync } from "../../lib/node/read-text.ts";
-import { decodeText, stripByteOrderMark, utf16Order } from "../../lib/text/index.ts";
+import { decodeText, stripByteOrderMark, textEncoding } from "../../lib/text/index.ts";
 import { bytesToText } from "../gotmpl/index.ts";
 
 /** The maximum size of a source. Larger files are probably logs or data that were specified by mistake. */
@@ -12,7 +12,9 @@ const sourceBytesMax = 16 * 1024 * 1024;
  */
 export function readSourceText(path: string): string {
 	const bytes = readBytesSync(path, { maxBytes: sourceBytesMax });
-	if (utf16Order(bytes) !== undefined) return decodeText(bytes, path, { lineEnds: "keep" });
+	// UTF-16 without a mark would hide every action and reach the output as it is, so `decodeText` must refuse it.
+	const startsWithZeroByte = bytes.subarray(0, 2).includes(0);
+	if (textEncoding(bytes) !== "utf-8" || startsWithZeroByte) return decodeText(bytes, path, { lineEnds: "keep" });
 	return stripByteOrderMark(bytesToText(bytes));
 }
 

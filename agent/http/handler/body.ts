@@ -1,7 +1,7 @@
 import { type Steps, withoutPause } from "../../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { bodyText, type Decoder, decodeBody, type JsonBody } from "../../../lib/json/index.ts";
-import { decodeText, utf16Order } from "../../../lib/text/index.ts";
+import { textEncoding } from "../../../lib/text/index.ts";
 import type { ApiRequest } from "./route.ts";
 
 /**
@@ -15,12 +15,7 @@ const stepBytes = 64 * 1024;
  * was saved that way. Invalid UTF-8 becomes U+FFFD, as in Consul.
  */
 export function* decodeTextInSteps(body: Uint8Array): Steps<string> {
-	if (utf16Order(body) !== undefined) {
-		if (body.length > stepBytes) yield;
-		return decodeText(body, "the body");
-	}
-
-	const decoder = new TextDecoder();
+	const decoder = new TextDecoder(textEncoding(body));
 	if (body.length <= stepBytes) return decoder.decode(body);
 
 	const pieces: string[] = [];

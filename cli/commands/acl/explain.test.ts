@@ -152,7 +152,7 @@ Allowed with
 			'Warning: typo:1:1: unknown resource "service_prefx" has no effect; did you mean service_prefix?\n',
 		],
 		["+wrong key:read a", 1, 'Error: wrong:1:20: key "a": expected deny, read, list or write, but got "zap"\n'],
-		["+latin key:read a", 1, "Error: latin, line 1: not UTF-8 text (byte 0xfc); save it as UTF-8\n"],
+		["+latin key:read a", 1, "Error: latin, line 1: not UTF-8 text; save it as UTF-8\n"],
 		["+web", 1, "Error: nothing to evaluate: specify a PERMISSION and a NAME, as in key:write app/db\n"],
 		["+web key:write", 1, "Error: key:write needs a name, as in key:write web\n"],
 		[
