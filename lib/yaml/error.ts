@@ -1,42 +1,23 @@
 import { DiscoError } from "../errors.ts";
-import { char } from "./characters.ts";
 
 /** Throws an error about a position in a YAML text. */
 export type Fail = (offset: number, message: string) => never;
 
-/** An error in a YAML text, with the code `YAML_INVALID`. */
+/**
+ * An error in a YAML text, with the code `YAML_INVALID`. Its message begins with `name` and the line number. Without a
+ * name, it follows the format of Go's yaml library.
+ */
 export class YamlError extends DiscoError {
-	/** The position in UTF-16 code units. */
-	readonly offset: number;
+	/** Lines and columns start at 1. `column` counts UTF-16 code units. */
+	readonly line: number;
+	readonly column: number;
 	/** The message without a position. */
 	readonly reason: string;
 
-	constructor(where: string, reason: string, offset: number) {
-		super("YAML_INVALID", `${where}${reason}`);
+	constructor(name: string | undefined, { line, col }: { line: number; col: number }, reason: string) {
+		super("YAML_INVALID", `${name === undefined ? "yaml:" : `${name},`} line ${line}: ${reason}`);
+		this.line = line;
+		this.column = col;
 		this.reason = reason;
-		this.offset = offset;
 	}
-}
-
-/**
- * Returns a function that throws errors for positions in a text. Messages begin with `name` and the line number.
- * Without a name, they follow the format of Go's yaml library.
- */
-export function createFail(text: string, name: string | undefined): Fail {
-	return (offset, message) => {
-		const line = lineAt(text, offset);
-		const where = name === undefined ? `yaml: line ${line}: ` : `${name}, line ${line}: `;
-		throw new YamlError(where, message, offset);
-	};
-}
-
-function lineAt(text: string, offset: number): number {
-	let line = 1;
-	for (let at = 0; at < offset; at++) {
-		const code = text.charCodeAt(at);
-		// Count CR, LF and CRLF as one line break each.
-		if (code === char.carriageReturn || (code === char.lineFeed && text.charCodeAt(at - 1) !== char.carriageReturn))
-			line++;
-	}
-	return line;
 }

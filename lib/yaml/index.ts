@@ -1,11 +1,9 @@
 /**
- * Reads and writes YAML the way Go's yaml library does, which consul-template, Docker Compose and others use.
- *
- * We have our own parser because the `yaml` package is many times slower on large files, and because `js-yaml` 5
- * rejects lists and strings that end in the same column as their key, which is common in Compose files.
+ * Reads and writes YAML the way Go's yaml library does, which consul-template, Docker Compose and others use. The
+ * package `yaml` parses the syntax, and this directory gives the result Go's types, merge keys and limits.
  */
 export { YamlError } from "./error.ts";
 export { type PlainYaml, plainYaml } from "./plain.ts";
-export { readYaml, readYamlDocuments, type YamlOptions } from "./read.ts";
+export { readYaml, readYamlDocuments, readYamlInSteps, type YamlOptions } from "./read.ts";
 export type { YamlRules, YamlScalar } from "./scalar.ts";
 export type { YamlMap, YamlValue } from "./values.ts";

@@ -38,6 +38,14 @@ describe("readYaml", () => {
 		["a\n  b # c\n", "a b"],
 		['"a \\\n  b\\x41\\ud83d\\ude00"', "a bA\u{1f600}"],
 		["'a  \n\n  b'''", "a\nb'"],
+		["|+\n  a", "a"],
+		[">\n  a\n  ", "a\n"],
+		["|\n  a\n   ", "a\n "],
+		["|1\n  a\n  \n", " a\n \n"],
+		["|+\n  ", ""],
+		["\"a\\\n\n  b\\'\\\\'\"", "a\nb'\\'"],
+		["...\na", "a"],
+		["%YAML 1.1\n---\n1:30", "1:30"],
 		["%TAG !y! tag:yaml.org,2002:\n---\n!y!str 5", "5"],
 	])("reads %j", (text, value) => {
 		expect(readYaml(text, { rules: "v2" })).toBe(value);
@@ -85,12 +93,13 @@ describe("readYaml", () => {
 
 	it.each([
 		["- a: 1\n  b:\n  - x\n  -\tw\n-\n  - - z", [{ a: 1, b: ["x", "w"] }, [["z"]]]],
+		["a: [cat, -, -n, -]", { a: ["cat", "-", "-n", "-"] }],
 		["? a\n: b\n? c\n", { a: "b", c: null }],
 		[
 			"a:\nb: &x\nc: &y\n  d: 1\ne: [*x, *y, f: g, ]",
 			{ a: null, b: null, c: { d: 1 }, e: [null, { d: 1 }, { f: "g" }] },
 		],
-		["&a k: v\n*a: w", { k: "w" }],
+		["&a k: v\n*a : w", { k: "w" }],
 		['{a: 1, "b":2, c, http://d/?e: [::1]}', { a: 1, b: 2, c: null, "http://d/?e": ["::1"] }],
 		["a: |\n b\n# c\nd: e#f", { a: "b\n", d: "e#f" }],
 	])("reads %j", (text, value) => {
@@ -111,16 +120,23 @@ describe("readYaml", () => {
 		["{[a]: b}", "invalid map key"],
 		["a: b\nc: [", "line 2"],
 		["?\n?", 'line 2: mapping key "" already defined'],
-		["a: b: c", "mapping values are not allowed"],
-		["a: - b", "block sequence entries are not allowed"],
-		["a:\n  - b\n c: d", "line 3: did not find expected key"],
-		["a: 'b'\nc", "line 2: could not find expected ':'"],
+		["a: b: c", "line 1: nested mappings are not allowed"],
+		["a: - b", "line 1: unexpected"],
+		["a:\n  - b\n c: d", "line 3: all mapping items must start at the same column"],
+		["a: 'b'\nc", "line 2: implicit map keys need to be followed by map values"],
 		["a: 'b''", "unterminated quoted string"],
-		['"C:\\dir"', "unknown escape sequence \\d"],
-		["a: @b", "cannot start any token: @"],
+		['"C:\\dir"', "invalid escape sequence \\d"],
+		['a: "b\\"', "unterminated quoted string"],
+		['a: "b\nc: d\n', "line 1: unterminated quoted string"],
+		["a: [b,\nc: d\n", "line 1: this bracket is never closed"],
+		["&a: b", "anchor ending in : is ambiguous"],
+		["a: |\n \t\n b", "begins with a line of white space"],
+		["a: |1\n  \n", "begins with a line of white space"],
+		["#\n".repeat(500_001), "more than 1000000 tokens"],
+		["a: @b", "cannot start with reserved character @"],
 		["a: \u0001", "control characters are not allowed"],
-		["[".repeat(1_000_000), "nested deeper than 1000 levels"],
-		["- ".repeat(100_000), "nested deeper than 1000 levels"],
+		["[".repeat(1_000_000), "nested deeper than 200 levels"],
+		["- ".repeat(100_000), "nested deeper than 200 levels"],
 		[
 			`a0: &a0 [x,x,x,x,x,x,x,x,x]\n${Array.from({ length: 12 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(9).fill(`*a${i}`).join()}]`).join("\n")}`,
 			"document contains excessive aliasing",
@@ -160,10 +176,10 @@ describe("long texts", () => {
 	});
 
 	it("reads the deepest nesting", () => {
-		const lists = `${"[".repeat(999)}${"]".repeat(999)}`;
+		const lists = `${"[".repeat(200)}${"]".repeat(200)}`;
 		expect(JSON.stringify(plain(lists))).toBe(lists);
-		const maps = Array.from({ length: 999 }, (_, at) => `${" ".repeat(at)}a:\n`).join("");
-		expect(JSON.stringify(plain(maps))).toBe(`${'{"a":'.repeat(999)}null${"}".repeat(999)}`);
+		const maps = Array.from({ length: 200 }, (_, at) => `${" ".repeat(at)}a:\n`).join("");
+		expect(JSON.stringify(plain(maps))).toBe(`${'{"a":'.repeat(200)}null${"}".repeat(200)}`);
 	});
 
 	it("finds a control character after many others", () => {

@@ -1,5 +1,6 @@
 import type { KvCheck } from "../../../../lib/api/index.ts";
 import { inSlices } from "../../../../lib/async/in-slices.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
@@ -7,6 +8,8 @@ import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 
 /** Maximum size of the text to check, in bytes. */
 const textBytesMax = 128 * 1024;
+/** YAML has a lower limit, because its parser cannot pause while it builds a document. */
+const yamlBytesMax = 64 * 1024;
 
 /** `/v1/disco/kv-check` checks a value for syntax errors before it is written. */
 export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
@@ -34,6 +37,8 @@ async function check({ query, body }: ApiRequest, { clock }: Context): Promise<R
 		throw badRequest(
 			`Invalid value for as: ${JSON.stringify(query.first("as") ?? "")}; expected one of ${syntaxes.join(", ")}`,
 		);
+	if (syntax === "yaml" && body.length > yamlBytesMax)
+		throw new DiscoError("HTTP_TOO_LARGE", `YAML of more than ${yamlBytesMax} bytes cannot be checked`);
 
 	const problem = await inSlices(findSyntaxError(decodeText(body, "the body"), syntax), clock);
 	const errors = problem === undefined ? [] : [{ Line: problem.line, Column: problem.column, Message: problem.reason }];

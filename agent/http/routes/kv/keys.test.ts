@@ -84,3 +84,12 @@ it.each<[number, string, unknown, RegExp]>([
 	expect(await send(path, body)).toEqual([status, expect.stringMatching(text)]);
 	expect(await get("/v1/kv/?recurse")).toEqual([404, ""]);
 });
+
+it("checks YAML up to a lower limit than the other formats", async () => {
+	const { base } = await agent();
+	const check = (syntax: string, length: number) =>
+		fetch(`${base}/v1/disco/kv-check?as=${syntax}`, { method: "PUT", body: "#".repeat(length) });
+
+	const responses = [await check("yaml", 65_536), await check("yaml", 65_537), await check("toml", 65_537)];
+	expect(responses.map(({ status }) => status)).toEqual([200, 413, 200]);
+});
