@@ -1,4 +1,4 @@
-import { isIP } from "node:net";
+import { isCidr } from "../../lib/net/ip-networks.ts";
 import { tryParseDurationMs } from "../../lib/duration.ts";
 import { type ConfigNode, type Field, field, invalidValue } from "../../lib/hcl/index.ts";
 
@@ -117,17 +117,10 @@ export const networks: Field<readonly string[]> = field.custom((node, path) => {
 	if (node.kind !== "list") throw invalidValue(node, path, 'a list of networks, as in ["10.0.0.0/8"]');
 	return node.items.map((item) => {
 		const network = item.kind === "string" ? item.value.trim() : "";
-		if (!isNetwork(network)) throw invalidValue(item, path, "a network such as 10.0.0.0/8");
+		if (!isCidr(network)) throw invalidValue(item, path, "a network such as 10.0.0.0/8");
 		return network;
 	});
 });
-
-/** Returns whether a string is a network such as `10.0.0.0/8` or `fd00::/8`. */
-function isNetwork(input: string): boolean {
-	const match = /^(.+)\/(\d{1,3})$/.exec(input);
-	const family = isIP(match?.[1] ?? "");
-	return family !== 0 && Number(match?.[2]) <= (family === 4 ? 32 : 128);
-}
 
 /** A map of names to strings. Repeated blocks are merged. */
 export const textMap: Field<Readonly<Record<string, string>>> = {

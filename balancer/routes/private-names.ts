@@ -1,4 +1,4 @@
-import { BlockList } from "node:net";
+import { ipNetworks } from "../../lib/net/ip-networks.ts";
 import type { NetworkInterfaceInfo } from "node:os";
 import { namedNetworks } from "../../lib/routes/index.ts";
 import { privateDomains } from "../../lib/routes/protection.ts";
@@ -9,14 +9,9 @@ export { privateDomains };
 /** Loopback, the private and link-local networks, and the shared addresses that Tailscale uses. */
 const privateRanges = ["lan", "tailscale"].flatMap((name) => namedNetworks.get(name) ?? []);
 
-const privateSubnets = new BlockList();
-for (const range of privateRanges) {
-	const [address = "", bits] = range.split("/");
-	privateSubnets.addSubnet(address, Number(bits), address.includes(":") ? "ipv6" : "ipv4");
-}
+const privateSubnets = ipNetworks(privateRanges);
 
-export const isPrivateAddress = (address: string) =>
-	privateSubnets.check(address, address.includes(":") ? "ipv6" : "ipv4");
+export const isPrivateAddress = (address: string) => privateSubnets.has(address);
 
 /** Matches the names of the bridge interfaces that Docker and Podman create. */
 const containerBridgePattern = /^(?:docker\d+$|br-[0-9a-f]{12}$|podman\d+$|cni-podman\d+$)/;

@@ -2,7 +2,7 @@ import { request } from "node:http";
 import { isIP, type Socket } from "node:net";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { hostPort } from "../net/ip-address.ts";
-import { ipNetworks } from "../net/ip-networks.ts";
+import { ipNetworks, isCidr } from "../net/ip-networks.ts";
 import { markAsNewConnection } from "../net/new-connection.ts";
 
 /** The server to which a request is addressed. `host` is a name or an IP address without brackets. */
@@ -75,12 +75,7 @@ function parseProxy(text: string, name: string): HttpProxy {
  */
 function matchesNoProxy(host: string, port: number, entry: string): boolean {
 	if (entry === "*") return true;
-
-	const [, network = "", bits = ""] = /^(.+)\/(\d+)$/.exec(entry) ?? [];
-	if (isIP(network) !== 0) {
-		const bitsMax = isIP(network) === 4 ? 32 : 128;
-		return Number(bits) <= bitsMax && ipNetworks([entry]).has(host);
-	}
+	if (isCidr(entry)) return ipNetworks([entry]).has(host);
 
 	const { name, port: entryPort } = splitNoProxyEntry(entry);
 	if (name === "" || (entryPort !== undefined && Number(entryPort) !== port)) return false;

@@ -1,5 +1,5 @@
-const dotCode = 0x2e;
-const zeroCode = 0x30;
+import { isIP } from "node:net";
+import ipaddr from "ipaddr.js";
 
 /** An IP address as 4 or 16 bytes in network order. */
 export interface IpAddress {
@@ -12,12 +12,19 @@ export interface IpAddress {
  * IPv4-mapped IPv6 address becomes an IPv4 address. Returns undefined for anything else, such as a host name.
  */
 export function parseIpAddress(text: string): IpAddress | undefined {
-	if (!text.includes(":")) {
-		const bytes = parseIpv4(text);
-		return bytes === undefined ? undefined : { version: 4, bytes };
-	}
-	const bytes = parseIpv6(text);
+	const bytes = parseIpBytes(text);
 	return bytes === undefined ? undefined : ipAddressFromBytes(bytes);
+}
+
+/** Like `parseIpAddress`, but an IPv4-mapped IPv6 address keeps its 16 bytes. */
+export function parseIpBytes(text: string): Uint8Array | undefined {
+	// Node decides what is valid, because ipaddr.js also accepts forms such as `10.1` and `0xa000001`.
+	const version = text.includes("%") ? 0 : isIP(text);
+	if (version === 0) return undefined;
+	if (version === 4) return new Uint8Array(text.split(".").map(Number));
+
+	// ipaddr.js would read `::10.0.0.1` as `::ffff:10.0.0.1`, which is another address.
+	return new Uint8Array(ipaddr.IPv6.parse(text.replace(/^::(?=\d+\.)/, "::0:")).toByteArray());
 }
 
 /**
@@ -37,88 +44,8 @@ export function ipAddressHex(address: IpAddress): string {
 }
 
 /** Formats an address in its canonical form, which for IPv6 is defined by RFC 5952. */
-export function formatIpAddress(address: IpAddress): string {
-	if (address.version === 4) return address.bytes.join(".");
-
-	const groups = Array.from({ length: 8 }, (_, at) =>
-		(((address.bytes[2 * at] ?? 0) << 8) | (address.bytes[2 * at + 1] ?? 0)).toString(16),
-	);
-	const zeros = longestZeroRun(groups);
-	if (zeros.length < 2) return groups.join(":");
-	return `${groups.slice(0, zeros.start).join(":")}::${groups.slice(zeros.start + zeros.length).join(":")}`;
-}
-
-function longestZeroRun(groups: readonly string[]): { start: number; length: number } {
-	let best = { start: 0, length: 0 };
-	for (let start = 0; start < groups.length; start++) {
-		let length = 0;
-		while (groups[start + length] === "0") length++;
-		if (length > best.length) best = { start, length };
-	}
-	return best;
-}
-
-/** Parses an IPv4 address in a single pass, because this is called for every instance in every response. */
-function parseIpv4(text: string): Uint8Array | undefined {
-	const bytes = new Uint8Array(4);
-	let part = 0;
-	let digits = 0;
-	let value = 0;
-
-	for (let at = 0; at <= text.length; at++) {
-		// Treat the end of the text as a final dot, which completes the last part.
-		const code = at === text.length ? dotCode : text.charCodeAt(at);
-		if (code === dotCode) {
-			if (digits === 0 || value > 255 || part > 3) return undefined;
-			bytes[part++] = value;
-			digits = 0;
-			value = 0;
-		} else {
-			const digit = code - zeroCode;
-			const leadingZero = digits > 0 && value === 0;
-			if (digit < 0 || digit > 9 || leadingZero || digits === 3) return undefined;
-			value = value * 10 + digit;
-			digits++;
-		}
-	}
-
-	return part === 4 ? bytes : undefined;
-}
-
-function parseIpv6(text: string): Uint8Array | undefined {
-	const halves = text.split("::");
-	if (halves.length > 2) return undefined;
-
-	const hasDoubleColon = halves.length === 2;
-	const head = parseGroups(halves[0] ?? "", { endsAddress: !hasDoubleColon });
-	const tail = hasDoubleColon ? parseGroups(halves[1] ?? "", { endsAddress: true }) : [];
-	if (head === undefined || tail === undefined) return undefined;
-
-	// "::" must stand for at least one group of two bytes. Without it, all 16 bytes must be present.
-	const missing = 16 - head.length - tail.length;
-	if (hasDoubleColon ? missing < 2 : missing !== 0) return undefined;
-	return Uint8Array.from([...head, ...new Array<number>(missing).fill(0), ...tail]);
-}
-
-/** Parses colon-separated groups. If they end the address, the last one can be an IPv4 address. */
-function parseGroups(text: string, { endsAddress }: { readonly endsAddress: boolean }): number[] | undefined {
-	if (text === "") return [];
-
-	const bytes: number[] = [];
-	const groups = text.split(":");
-	for (const [at, group] of groups.entries()) {
-		if (endsAddress && at === groups.length - 1 && group.includes(".")) {
-			const ipv4 = parseIpv4(group);
-			if (ipv4 === undefined) return undefined;
-			bytes.push(...ipv4);
-		} else {
-			if (!/^[0-9a-fA-F]{1,4}$/.test(group)) return undefined;
-			const value = Number.parseInt(group, 16);
-			bytes.push(value >> 8, value & 0xff);
-		}
-	}
-
-	return bytes;
+export function formatIpAddress({ version, bytes }: IpAddress): string {
+	return version === 4 ? bytes.join(".") : new ipaddr.IPv6([...bytes]).toRFC5952String();
 }
 
 /** Returns `host:port`, with brackets around an IPv6 address. */

@@ -1,15 +1,14 @@
 import { isIP } from "node:net";
-import { ipNetworks } from "./ip-networks.ts";
+import { benchmarkNetwork, ipNetworks, lanNetworks, privateIpv4Networks, sharedNetwork } from "./ip-networks.ts";
 
 /** The part of `os.networkInterfaces()` that we use. */
 export type Interfaces = Readonly<Record<string, readonly { readonly address: string }[] | undefined>>;
 
 const containerInterfacePattern = /^(?:docker|br-[0-9a-f]{12}$|veth|virbr|podman|cni)/;
 
-const nonPublicIpv4Networks = ipNetworks([
-	...["0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12"],
-	...["192.0.0.0/24", "192.168.0.0/16", "198.18.0.0/15", "224.0.0.0/3"],
-]);
+const privateIpv4 = ipNetworks(privateIpv4Networks);
+const otherReserved = ["0.0.0.0/8", "192.0.0.0/24", "224.0.0.0/3"];
+const nonPublicIpv4Networks = ipNetworks([...lanNetworks, sharedNetwork, benchmarkNetwork, ...otherReserved]);
 
 /**
  * Returns whether an address is reachable from the internet. For IPv6, that means the global unicast range 2000::/3.
@@ -44,5 +43,5 @@ export function privateAddresses(interfaces: Interfaces): readonly string[] {
 }
 
 export function isPrivateIpv4(address: string): boolean {
-	return /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.)/.test(address);
+	return isIP(address) === 4 && privateIpv4.has(address);
 }

@@ -1,5 +1,6 @@
 import { DiscoError } from "../errors.ts";
-import { formatIpAddress, type IpAddress, parseIpAddress } from "../net/ip-address.ts";
+import { formatIpAddress } from "../net/ip-address.ts";
+import { type Network, networksOverlap, parseIpNetwork, withoutHostBits } from "../net/ip-networks.ts";
 import { quoteShort } from "../text/index.ts";
 
 /**
@@ -7,11 +8,6 @@ import { quoteShort } from "../text/index.ts";
  * at infinity.
  */
 export type Bans = Map<string, number>;
-
-/** An IP network. `bits` is its prefix length. */
-export interface Network extends IpAddress {
-	readonly bits: number;
-}
 
 /** The shortest prefix that can be banned. */
 const bitsMin = 8;
@@ -21,28 +17,16 @@ const bitsMin = 8;
  */
 const mappedIpv4: Network = { version: 6, bytes: new Uint8Array(16).fill(0xff, 10, 12), bits: 96 };
 
-/** Keeps the first `bits` bits of an address, and clears the rest. */
-const applyMask = (bytes: Uint8Array, bits: number) =>
-	bytes.map((byte, at) => byte & (0xff00 >> Math.min(Math.max(bits - 8 * at, 0), 8)));
-
 /** Parses an address or a network, and clears the host bits. Error: `NETWORK_INVALID`. */
 export function parseCidr(text: string): Network {
-	const [, host = "", prefixLength] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
-	const address = parseIpAddress(host);
-	const addressBits = 8 * (address?.bytes.length ?? 0);
-	const bits = Number(prefixLength ?? addressBits);
-	if (address === undefined || bits > addressBits)
+	const network = parseIpNetwork(text);
+	if (network === undefined)
 		throw new DiscoError(
 			"NETWORK_INVALID",
 			`${quoteShort(text)} is not an IP address or a network such as 198.51.100.0/24`,
 		);
 
-	return { version: address.version, bytes: applyMask(address.bytes, bits), bits };
-}
-
-export function networksOverlap(a: Network, b: Network): boolean {
-	const [wide, narrow] = a.bits < b.bits ? [a, b] : [b, a];
-	return a.version === b.version && applyMask(narrow.bytes, wide.bits).every((byte, at) => byte === wide.bytes[at]);
+	return withoutHostBits(network);
 }
 
 /**

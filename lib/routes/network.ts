@@ -1,26 +1,19 @@
-import { formatIpAddress, parseIpAddress } from "../net/ip-address.ts";
+import { formatIpAddress } from "../net/ip-address.ts";
+import { lanNetworks, parseIpNetwork, sharedNetwork } from "../net/ip-networks.ts";
 
 /**
  * Returns the canonical form of an IP address or a network such as `10.0.0.0/8`, or undefined if the text is neither.
  */
 export function parseNetwork(text: string): string | undefined {
-	const [, host = "", bits] = /^([^/%]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
-	const address = parseIpAddress(host);
-	if (address === undefined) return undefined;
-
-	const canonical = formatIpAddress(address);
-	if (bits === undefined) return canonical;
-	return Number(bits) > (canonical.includes(":") ? 128 : 32) ? undefined : `${canonical}/${Number(bits)}`;
+	const network = parseIpNetwork(text);
+	return network && formatIpAddress(network) + (text.includes("/") ? `/${network.bits}` : "");
 }
 
 /** Named lists of networks. Cloudflare's list comes from https://www.cloudflare.com/ips/. */
 export const namedNetworks: ReadonlyMap<string, readonly string[]> = new Map(
 	Object.entries({
-		lan: [
-			...["127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16"],
-			...["::1/128", "fc00::/7", "fe80::/10"],
-		],
-		tailscale: ["100.64.0.0/10", "fd7a:115c:a1e0::/48"],
+		lan: lanNetworks,
+		tailscale: [sharedNetwork, "fd7a:115c:a1e0::/48"],
 		cloudflare: [
 			...["103.21.244.0/22", "103.22.200.0/22", "103.31.4.0/22", "104.16.0.0/13", "104.24.0.0/14"],
 			...["108.162.192.0/18", "131.0.72.0/22", "141.101.64.0/18", "162.158.0.0/15", "172.64.0.0/13"],

@@ -1,4 +1,4 @@
-import { isIPv4, isIPv6 } from "node:net";
+import { formatIpAddress, parseIpBytes } from "../net/ip-address.ts";
 import { context, sequence } from "./der.ts";
 import { derElements } from "./der-reader.ts";
 
@@ -43,21 +43,12 @@ export function decodeNames(extension: Uint8Array): Required<AlternativeNames> &
 
 /** Returns the octets of an IP address; the caller must have validated it. */
 function addressOctets(address: string): Buffer {
-	if (isIPv4(address)) return Buffer.from(address.split(".").map(Number));
-	if (!isIPv6(address)) throw new Error(`${address} is not an IP address`);
-
-	// The URL parser normalizes the address to hexadecimal groups with at most one `::`, which is then expanded to zeros.
-	const [head = "", tail] = new URL(`http://[${address}]/`).hostname.slice(1, -1).split("::");
-	const left = head === "" ? [] : head.split(":");
-	const right = tail === undefined || tail === "" ? [] : tail.split(":");
-	const groups = [...left, ...Array.from({ length: 8 - left.length - right.length }, () => "0"), ...right];
-	return Buffer.from(groups.flatMap((group) => [Number.parseInt(group, 16) >> 8, Number.parseInt(group, 16) & 0xff]));
+	const bytes = parseIpBytes(address);
+	if (bytes === undefined) throw new Error(`${address} is not an IP address`);
+	return Buffer.from(bytes);
 }
 
-function formatAddress(octets: Uint8Array): string {
-	if (octets.length === 4) return octets.join(".");
-	if (octets.length !== 16) throw new Error("it contains an IP address of invalid length");
-	const hex = Buffer.from(octets).toString("hex");
-	// Insert a colon after every four digits, and let the URL parser shorten the result to the canonical form.
-	return new URL(`http://[${hex.replace(/(?<=.)(?=(?:.{4})+$)/g, ":")}]/`).hostname.slice(1, -1);
+function formatAddress(bytes: Uint8Array): string {
+	if (bytes.length !== 4 && bytes.length !== 16) throw new Error("it contains an IP address of invalid length");
+	return formatIpAddress({ version: bytes.length === 4 ? 4 : 6, bytes });
 }

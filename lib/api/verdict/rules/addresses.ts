@@ -1,4 +1,5 @@
-import { BlockList, isIP } from "node:net";
+import { benchmarkNetwork, ipNetworks, lanNetworks, sharedNetwork } from "../../../net/ip-networks.ts";
+import { isIP } from "node:net";
 import { isLoopbackHost } from "../../../net/loopback.ts";
 
 /**
@@ -14,33 +15,13 @@ export function isWildcard(address: string): boolean {
 	return ["0.0.0.0", "::"].includes(parseHost(address));
 }
 
-/**
- * The networks that cannot be reached from the internet: private, shared, link-local, loopback and benchmarking ranges
- * (RFC 1918, 6598, 3927, 4193, 4291, 2544).
- */
-const privateNetworks = new BlockList();
-for (const [network, prefix] of [
-	["10.0.0.0", 8],
-	["172.16.0.0", 12],
-	["192.168.0.0", 16],
-	["100.64.0.0", 10],
-	["169.254.0.0", 16],
-	["127.0.0.0", 8],
-	["198.18.0.0", 15],
-] as const)
-	privateNetworks.addSubnet(network, prefix, "ipv4");
-for (const [network, prefix] of [
-	["fc00::", 7],
-	["fe80::", 10],
-	["::1", 128],
-] as const)
-	privateNetworks.addSubnet(network, prefix, "ipv6");
+/** The networks that cannot be reached from the internet. */
+const privateNetworks = ipNetworks([...lanNetworks, sharedNetwork, benchmarkNetwork]);
 
 /** Returns whether the address may be reachable from the internet. */
 export function isPublic(address: string): boolean {
 	const host = parseHost(address);
-	const version = isIP(host);
-	return version !== 0 && !isWildcard(host) && !privateNetworks.check(host, version === 6 ? "ipv6" : "ipv4");
+	return isIP(host) !== 0 && !isWildcard(host) && !privateNetworks.has(host);
 }
 
 /**
