@@ -1,6 +1,6 @@
-import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from "node:http";
-import { isIP } from "node:net";
-import { openTunnel, type ProxyTarget, selectProxy } from "./http-proxy.ts";
+import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import { urlToHttpOptions } from "node:url";
+import { openTransport } from "./transport.ts";
 
 export interface SendOptions {
 	/** Default: `GET`. */
@@ -23,43 +23,22 @@ export interface SendOptions {
  * headers have arrived.
  */
 export async function sendRequest(url: URL, options: SendOptions): Promise<IncomingMessage> {
-	const { method = "GET", body, signal } = options;
-	const target = toProxyTarget(url);
-	const proxy = selectProxy(target, options.variables ?? {});
-	const headers = { Host: url.host, "User-Agent": "disco", ...options.headers };
+	const { method = "GET", body, signal, variables = {}, timeoutMs: tunnelMs } = options;
+	const tls = async () => ({
+		...(await import("../tls/client.ts")).clientTls({ ca: options.ca }),
+		...(options.verifies === false && { rejectUnauthorized: false }),
+	});
+	const transport = await openTransport(url, { variables, tls, tunnelMs, signal });
 
-	// With a proxy, HTTPS goes through a CONNECT tunnel, while plain HTTP is sent to the proxy itself with the full URL
-	// as the path.
-	const isTunnel = proxy !== undefined && target.protocol === "https";
-	const isForwarded = proxy !== undefined && !isTunnel;
-	const { protocol, host, port } = isForwarded ? proxy : target;
-	const requestOptions = isForwarded
-		? { path: url.origin + url.pathname + url.search, headers: { ...headers, ...proxy.headers } }
-		: { headers };
-	const commonOptions = { ...requestOptions, method, protocol: `${protocol}:`, hostname: host, port, signal };
+	const request = transport.start({
+		...transport.options,
+		method,
+		path: transport.prefix + url.pathname + url.search,
+		auth: urlToHttpOptions(url).auth,
+		headers: { Host: url.host, "User-Agent": "disco", ...transport.headers, ...options.headers },
+		signal,
+	});
 
-	let request: ReturnType<typeof requestHttp>;
-	if (protocol === "http") {
-		request = requestHttp(url, { ...commonOptions, agent: false });
-	} else {
-		const [https, { clientTls }] = await Promise.all([import("node:https"), import("../tls/client.ts")]);
-		const tlsOptions = {
-			...clientTls({ ca: options.ca }),
-			...(options.verifies === false && { rejectUnauthorized: false }),
-			// SNI must not carry an IP address, and an empty name turns it off.
-			servername: isIP(host) === 0 ? host : "",
-		};
-
-		const tunnelOptions = isTunnel ? { socket: await openTunnel(proxy, target, options.timeoutMs, signal) } : {};
-		const agent = new https.Agent({ ...tlsOptions, ...tunnelOptions });
-		request = https.request(url, { ...commonOptions, agent });
-	}
-
-	return finishRequest(request, body);
-}
-
-/** Sends the body, and resolves when the response headers have arrived. */
-function finishRequest(request: ReturnType<typeof requestHttp>, body: SendOptions["body"]): Promise<IncomingMessage> {
 	return new Promise((resolve, reject) => {
 		request.on("response", resolve).on("error", reject);
 		// A 101 (Switching Protocols) response emits neither `response` nor `error`, so without this the promise would
@@ -67,14 +46,4 @@ function finishRequest(request: ReturnType<typeof requestHttp>, body: SendOption
 		request.on("close", () => reject(new Error("the connection was closed without a response")));
 		request.end(body);
 	});
-}
-
-function toProxyTarget({ protocol, hostname, port }: URL): ProxyTarget {
-	if (protocol !== "http:" && protocol !== "https:") throw new Error("the address must begin with http:// or https://");
-	const isSecure = protocol === "https:";
-	return {
-		protocol: isSecure ? "https" : "http",
-		host: hostname.replace(/^\[|\]$/g, ""),
-		port: Number(port || (isSecure ? 443 : 80)),
-	};
 }

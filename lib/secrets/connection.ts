@@ -1,7 +1,7 @@
 import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { ByteQueue } from "../collections/byte-queue.ts";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
-import { type HttpProxy, openTunnel, type ProxyTarget, selectProxy } from "../fetch/http-proxy.ts";
+import { openTransport, type Transport } from "../fetch/transport.ts";
 import type { ClientFiles } from "../tls/client-files.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -48,16 +48,6 @@ export interface Connection {
 /** Vault's own size limit for requests, and therefore for secrets. */
 const responseBytesMax = 32 * 1024 * 1024;
 
-/** Describes how to send requests to one server: directly, through a proxy, or through a Unix socket. */
-interface Transport {
-	/** `http.request` or `https.request`. */
-	readonly start: typeof http.request;
-	readonly options: http.RequestOptions & { readonly agent: http.Agent };
-	/** The text to prepend to each request target. */
-	readonly prefix: string;
-	readonly headers: Readonly<Record<string, string>>;
-}
-
 /**
  * Creates a client for a server. It connects on the first request, and follows one redirect from a standby server to
  * the active one.
@@ -66,7 +56,7 @@ export function openConnection(settings: ConnectionSettings): Connection {
 	const transports = new Map<string, Promise<Transport>>();
 
 	const sendTo = async (address: string, request: Request): Promise<Response> => {
-		const pendingTransport = transports.get(address) ?? openTransport(address, settings);
+		const pendingTransport = transports.get(address) ?? openServer(address, settings);
 		transports.set(address, pendingTransport);
 		const transport = await pendingTransport.catch((error: unknown) => {
 			transports.delete(address);
@@ -126,37 +116,18 @@ function findActiveServer(address: string, { target }: Request, { status, header
 	return at < 0 ? undefined : origin + pathname.slice(0, at);
 }
 
-async function openTransport(address: string, settings: ConnectionSettings): Promise<Transport> {
-	const { idleMs, connectionsMax, connectMs } = settings;
+async function openServer(address: string, settings: ConnectionSettings): Promise<Transport> {
+	const { idleMs, connectionsMax, connectMs, variables } = settings;
 	const pool = { keepAlive: idleMs > 0, timeout: idleMs, maxSockets: connectionsMax };
-	const defaults = { start: http.request, prefix: "", headers: {} };
 	if (address.startsWith("unix://")) {
-		return { ...defaults, options: { agent: new http.Agent(pool), socketPath: address.slice("unix://".length) } };
+		const options = { agent: new http.Agent(pool), socketPath: address.slice("unix://".length) };
+		return { start: http.request, options, prefix: "", headers: {} };
 	}
 
 	const url = parseServerUrl(address, settings.name);
-	const target = toProxyTarget(url);
-	const { protocol, host, port } = target;
-	const prefix = url.pathname.replace(/\/+$/, "");
-	const proxy = selectProxy(target, settings.variables);
-
-	if (protocol === "https") {
-		const [https, { tlsOptions }] = await Promise.all([import("node:https"), import("../tls/client-files.ts")]);
-		const agent = new https.Agent({ ...pool, ...tlsOptions(settings.tls) });
-		if (proxy !== undefined) connectThroughProxy(agent, proxy, target, connectMs);
-		return { ...defaults, start: https.request, prefix, options: { agent, host, port } };
-	}
-
-	if (proxy === undefined) return { ...defaults, prefix, options: { agent: new http.Agent(pool), host, port } };
-
-	// Plain HTTP needs no tunnel. The request goes to the proxy, with the full URL as its target.
-	const { Agent, request } = proxy.protocol === "https" ? await import("node:https") : http;
-	return {
-		start: request,
-		options: { agent: new Agent(pool), host: proxy.host, port: proxy.port },
-		prefix: url.origin + prefix,
-		headers: { ...proxy.headers, host: url.host },
-	};
+	const tls = async () => (await import("../tls/client-files.ts")).tlsOptions(settings.tls);
+	const transport = await openTransport(url, { variables, pool, tls, tunnelMs: connectMs });
+	return { ...transport, prefix: transport.prefix + url.pathname.replace(/\/+$/, "") };
 }
 
 /** Parses an HTTP or HTTPS address. Error: `ADDRESS_INVALID`. */
@@ -167,24 +138,6 @@ function parseServerUrl(address: string, serverName: string): URL {
 		throw new DiscoError("ADDRESS_INVALID", `the address of ${serverName} is invalid; ${advice}`);
 	}
 	return url;
-}
-
-/** Returns a URL's protocol, its host without the brackets of an IPv6 address, and its explicit or default port. */
-function toProxyTarget(url: URL): ProxyTarget {
-	const protocol = url.protocol === "https:" ? "https" : "http";
-	const host = url.hostname.replace(/^\[|\]$/g, "");
-	const defaultPort = protocol === "https" ? 443 : 80;
-	return { protocol, host, port: Number(url.port || defaultPort) };
-}
-
-/** Makes an HTTPS agent open a tunnel through the proxy for each connection, and start TLS inside that tunnel. */
-function connectThroughProxy(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget, connectMs: number): void {
-	type Connect = (options: object, done?: (error: unknown, socket?: unknown) => void) => unknown;
-	const connecting = agent as unknown as { createConnection: Connect };
-	const startTls = connecting.createConnection.bind(agent);
-	connecting.createConnection = (options, done) => {
-		void openTunnel(proxy, target, connectMs).then((socket) => done?.(null, startTls({ ...options, socket })), done);
-	};
 }
 
 /** Sends one request, and reads the complete response. */

@@ -30,13 +30,6 @@ export function describeRejection(response: OtlpResponse): string {
 	return text === "" ? "" : quoteShort(text);
 }
 
-/** Parses a `Retry-After` header, which holds seconds or a date, into a delay. Returns 0 if it holds neither. */
-export function retryAfterMs(header: string | undefined, nowMs: number): number {
-	const text = header?.trim() ?? "";
-	const waitMs = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs;
-	return waitMs > 0 ? waitMs : 0;
-}
-
 function isProtobuf({ contentType }: OtlpResponse): boolean {
 	return contentType.includes("protobuf");
 }

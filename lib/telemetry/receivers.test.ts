@@ -1,3 +1,4 @@
+import { parseRetryAfter } from "../fetch/exchange.ts";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -8,7 +9,6 @@ import { FakeClock } from "../env/testing/index.ts";
 import { createLogger } from "../log/index.ts";
 import { type OtlpDestination, parseDestinations } from "./destinations.ts";
 import { createTraceSender, pushMetrics } from "./index.ts";
-import { retryAfterMs } from "./otlp-response.ts";
 import { createOtlpSender } from "./send-otlp.ts";
 
 type Response = (response: ServerResponse) => void;
@@ -86,8 +86,8 @@ describe("a receiver's response", () => {
 	});
 
 	it("asks for a wait in seconds or until a date", () => {
-		const waits = ["120", "Thu, 01 Jan 1970 00:01:00 GMT", "soon", undefined].map((each) => retryAfterMs(each, 1_000));
-		expect(waits).toEqual([120_000, 59_000, 0, 0]);
+		const waits = ["120", "Thu, 01 Jan 1970 00:01:00 GMT", "soon", undefined].map((each) => parseRetryAfter({ headers: { "retry-after": each } }, 1_000, 100_000));
+		expect(waits).toEqual([101_000, 60_000, undefined, undefined]);
 	});
 });
 

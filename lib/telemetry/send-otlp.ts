@@ -1,10 +1,10 @@
 import type { Clock } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
-import { exchange } from "../fetch/exchange.ts";
+import { exchange, parseRetryAfter } from "../fetch/exchange.ts";
 import type { Logger } from "../log/index.ts";
 import type { OtlpDestination } from "./destinations.ts";
 import { encodeRequest } from "./otlp-messages.ts";
-import { describePartialSuccess, describeRejection, retryAfterMs } from "./otlp-response.ts";
+import { describePartialSuccess, describeRejection } from "./otlp-response.ts";
 
 const timeoutMs = 10_000;
 /** Responses are truncated at this size. */
@@ -58,8 +58,9 @@ export function createOtlpSender(
 			const { status: statusCode } = incoming;
 			if (statusCode >= 300) {
 				const retryable = retryableStatuses.has(statusCode);
-				const waitMs = retryable ? retryAfterMs(incoming.headers["retry-after"], clock.nowMs()) : 0;
-				waitUntilMs = clock.monotonicMs() + Math.min(waitMs, waitMsMax);
+				const nowMs = clock.nowMs();
+				const retryAtMs = retryable ? parseRetryAfter(incoming, nowMs, waitMsMax) : undefined;
+				waitUntilMs = clock.monotonicMs() + (retryAtMs ?? nowMs) - nowMs;
 				const parts = [`${url.host} returned status ${statusCode}`, describeRejection(response)];
 				throw new DiscoError("TELEMETRY_REFUSED", parts.filter((part) => part !== "").join(": "), { retryable });
 			}

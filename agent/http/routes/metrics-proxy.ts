@@ -1,9 +1,5 @@
-import { type IncomingMessage, request as requestHttp } from "node:http";
-import { request as requestHttps } from "node:https";
-import { createTimeoutSignal } from "../../../lib/async/timeout-signal.ts";
-import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { clientTls } from "../../../lib/tls/index.ts";
+import { exchange } from "../../../lib/fetch/exchange.ts";
 import type { MetricsProxyConfig } from "../../config/index.ts";
 import { requireEvery } from "../../security/policy/index.ts";
 import type { UiOptions } from "../handler/options.ts";
@@ -69,45 +65,27 @@ async function forward(
 	{ logger }: Context,
 ): Promise<Reply> {
 	const disconnected = new AbortController();
-	const timeout = createTimeoutSignal(disconnected.signal, timeoutMs);
 	request.signal({ endsByItself: true }).addEventListener("abort", () => disconnected.abort());
 
 	try {
-		const response = await new Promise<IncomingMessage>((resolve, reject) => {
-			const sendRequest = url.protocol === "https:" ? requestHttps : requestHttp;
-			sendRequest(url, {
-				...(url.protocol === "https:" ? clientTls() : {}),
-				signal: timeout.signal,
-				headers: { accept: request.headers.accept ?? "*/*", ...Object.fromEntries(headers) },
-			})
-				.on("response", resolve)
-				.on("error", reject)
-				.end();
+		const response = await exchange(url, {
+			headers: { accept: request.headers.accept ?? "*/*", ...Object.fromEntries(headers) },
+			signal: disconnected.signal,
+			timeoutMs,
+			bytesMax: bodyBytesMax,
 		});
+		if (response.isTruncated) throw new Error(`the response exceeds ${bodyBytesMax} bytes`);
 
-		const bytes = await readBody(response);
 		const contentType = response.headers["content-type"] ?? "application/octet-stream";
-		return { status: response.statusCode ?? 502, headers: {}, body: { kind: "bytes", bytes, contentType } };
+		return { status: response.status, headers: {}, body: { kind: "bytes", bytes: response.body, contentType } };
 	} catch (error) {
-		const reason = timeout.signal.aborted ? `no response within ${timeoutMs / 1_000} seconds` : errorMessage(error);
 		// Do not log a failure that was caused by the client disconnecting.
 		if (!disconnected.signal.aborted) {
 			logger.warn("failed to query the web UI's metrics server", {
 				url: url.origin + url.pathname,
-				error: reason,
+				error: errorMessage(error),
 			});
 		}
 		return plainText(502, "The metrics server did not respond; see the agent's log for details.\n");
-	} finally {
-		timeout.end();
 	}
-}
-
-async function readBody(response: IncomingMessage): Promise<Uint8Array> {
-	const pieces = new ByteQueue();
-	for await (const piece of response as AsyncIterable<Buffer>) {
-		if (pieces.sizeBytes + piece.length > bodyBytesMax) throw new Error(`the response exceeds ${bodyBytesMax} bytes`);
-		pieces.push(piece);
-	}
-	return pieces.takeAll();
 }
