@@ -1,3 +1,4 @@
+import { parseServerSentEvents } from "../lib/formats/server-sent-events.ts";
 import type {
 	CatalogServiceEntry,
 	CheckStatus,
@@ -15,7 +16,6 @@ import type { EventClient } from "./event.ts";
 import { parseWithFlags } from "./flags-json.ts";
 import { callOptions, parseJson, readResponse, toReadResult } from "./http/read.ts";
 import { type QueryValue, type Requester, v1 } from "./http/request.ts";
-import { parseServerSentEvents } from "./http/server-sent-events.ts";
 import { streamError } from "./http/stream.ts";
 import { kvPath } from "./kv-path.ts";
 import { asDiscoError, retryDelayMs, type WatchOptions, watch } from "./watch.ts";

@@ -1,3 +1,4 @@
+import { concatBytes } from "../../lib/collections/concat-bytes.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { SnapshotRecord, StateRestore, StateSnapshot } from "../state/index.ts";
 import { ByteReader, ByteWriter } from "./bytes.ts";
@@ -79,7 +80,7 @@ export async function decodeSnapshot(
 	let hasReadEnd = false;
 
 	for await (const piece of pieces) {
-		buffered = buffered.length === 0 ? piece : concat(buffered, piece);
+		buffered = buffered.length === 0 ? piece : concatBytes([buffered, piece]);
 		if (!hasReadVersion && buffered.length > 0) {
 			if (!readableFormatVersions.includes(buffered[0] as number)) throw unknownVersion(buffered[0]);
 			buffered = buffered.subarray(1);
@@ -156,13 +157,6 @@ function findContentRange(bytes: Uint8Array): { readonly from: number; readonly 
 		return from + length <= bytes.length ? { from, to: from + length } : undefined;
 	}
 	return undefined;
-}
-
-function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
-	const both = new Uint8Array(a.length + b.length);
-	both.set(a);
-	both.set(b, a.length);
-	return both;
 }
 
 function invalidSnapshot(why: string): DiscoError {

@@ -51,3 +51,18 @@ export class Backoff {
 		this.#failures = 0;
 	}
 }
+
+/** Calls `attempt` until it succeeds, with a pause in between. Throws its error as soon as `mayRetry` returns false. */
+export async function retry<Result>(
+	attempt: () => Promise<Result>,
+	options: { readonly clock: Clock; readonly pauseMs: number; mayRetry(error: unknown, failures: number): boolean },
+): Promise<Result> {
+	for (let failures = 1; ; failures++) {
+		try {
+			return await attempt();
+		} catch (error) {
+			if (!options.mayRetry(error, failures)) throw error;
+			await pause(options.pauseMs, options.clock);
+		}
+	}
+}

@@ -1,3 +1,4 @@
+import { concatBytes } from "../collections/concat-bytes.ts";
 import { type CipherGCM, createCipheriv, createDecipheriv, type DecipherGCM } from "node:crypto";
 
 export interface SealOptions {
@@ -15,7 +16,7 @@ const tagSizeBytes = 16;
 export function sealAesGcm(plaintext: Uint8Array, { key, nonce, additionalData }: SealOptions): Uint8Array {
 	const cipher = createCipheriv(algorithm(key), key, nonce) as CipherGCM;
 	cipher.setAAD(additionalData);
-	return concat([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
+	return concatBytes([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
 }
 
 /**
@@ -29,7 +30,7 @@ export function openAesGcm(sealed: Uint8Array, { key, nonce, additionalData }: S
 	decipher.setAuthTag(sealed.subarray(sealed.length - tagSizeBytes));
 
 	try {
-		return concat([decipher.update(sealed.subarray(0, sealed.length - tagSizeBytes)), decipher.final()]);
+		return concatBytes([decipher.update(sealed.subarray(0, sealed.length - tagSizeBytes)), decipher.final()]);
 	} catch {
 		return undefined;
 	}
@@ -37,10 +38,4 @@ export function openAesGcm(sealed: Uint8Array, { key, nonce, additionalData }: S
 
 function algorithm(key: Uint8Array): string {
 	return `aes-${key.length * 8}-gcm`;
-}
-
-/** Returns a plain Uint8Array, so that callers do not depend on Node's Buffer. */
-function concat(parts: readonly Buffer[]): Uint8Array {
-	const joined = Buffer.concat(parts);
-	return new Uint8Array(joined.buffer, joined.byteOffset, joined.length);
 }

@@ -1,3 +1,4 @@
+import { parseServerSentEvents } from "../../lib/formats/server-sent-events.ts";
 import { request } from "./request.ts";
 
 /** An endpoint to watch, and the index of the data that the page already has. */
@@ -37,22 +38,19 @@ export async function readEvents(
 		}),
 	);
 
-	const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-	let partialLine = "";
-	let name = "";
-	for (;;) {
-		const chunk = reader && (await withSilenceTimeout(reader.read()));
-		if (chunk === undefined || chunk.done) throw new Error("the agent closed the connection");
-
-		// A chunk may end in the middle of a line, so carry its last line over to the next chunk.
-		const lines = chunk.value.split("\n");
-		lines[0] = partialLine + lines[0];
-		partialLine = lines.pop() ?? "";
-
-		for (const line of lines) {
-			if (line === "event: error") throw new Error("the agent ended the stream");
-			if (line.startsWith("event: ")) name = line.slice("event: ".length);
-			else if (line.startsWith("data: ")) onEvent({ name, data: line.slice("data: ".length) });
+	// Safari cannot iterate over a response's body.
+	async function* readChunks(): AsyncGenerator<Uint8Array> {
+		const reader = response.body?.getReader();
+		for (;;) {
+			const chunk = reader && (await withSilenceTimeout(reader.read()));
+			if (chunk === undefined || chunk.done) return;
+			yield chunk.value;
 		}
 	}
+
+	for await (const { event, data } of parseServerSentEvents(readChunks())) {
+		if (event === "error") throw new Error("the agent ended the stream");
+		if (event !== "comment") onEvent({ name: event, data });
+	}
+	throw new Error("the agent closed the connection");
 }

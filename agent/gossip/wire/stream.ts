@@ -1,3 +1,4 @@
+import { concatBytes } from "../../../lib/collections/concat-bytes.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { decode, encode, Reader, Writer } from "../../../lib/msgpack/index.ts";
 import { decrypt, encrypt } from "./encryption.ts";
@@ -66,7 +67,7 @@ export function encodeStream(message: StreamMessage, framing: Framing): Uint8Arr
 	const body = framing.compress ? compressMessage(plain) : plain;
 	const label = labelHeader(framing.label);
 	const { keyring, verifyOutgoing } = framing;
-	return concat([label, keyring !== undefined && verifyOutgoing ? encryptFrame(body, keyring, framing) : body]);
+	return concatBytes([label, keyring !== undefined && verifyOutgoing ? encryptFrame(body, keyring, framing) : body]);
 }
 
 function encodeMessage(message: StreamMessage): Uint8Array {
@@ -86,7 +87,7 @@ function encodeMessage(message: StreamMessage): Uint8Array {
 			return encode(ack, message.ack, messageType.ack);
 		case "user": {
 			const header = encode(userMessageHeader, { UserMsgLen: message.message.length }, messageType.user);
-			return concat([header, message.message]);
+			return concatBytes([header, message.message]);
 		}
 		case "error":
 			return encode(streamError, { Error: message.text }, messageType.error);
@@ -101,7 +102,7 @@ function encryptFrame(body: Uint8Array, keyring: Keyring, { label, random }: Fra
 	const header = new Uint8Array(frameHeaderBytes);
 	header[0] = messageType.encrypt;
 	new DataView(header.buffer).setUint32(1, body.length + encryptionOverheadBytes);
-	return concat([header, encrypt(body, keyring, concat([header, additionalData(label)]), random)]);
+	return concatBytes([header, encrypt(body, keyring, concatBytes([header, additionalData(label)]), random)]);
 }
 
 /**
@@ -177,7 +178,7 @@ export class StreamReader {
 		if (size > streamSizeBytesMax) throw malformedGossip(`encrypted frame is too large (${size} bytes)`);
 		if (framed.length < frameHeaderBytes + size) return undefined;
 
-		const additional = concat([framed.subarray(0, frameHeaderBytes), additionalData(label)]);
+		const additional = concatBytes([framed.subarray(0, frameHeaderBytes), additionalData(label)]);
 		const plain = decrypt(framed.subarray(frameHeaderBytes, frameHeaderBytes + size), keyring, additional);
 		if (plain === undefined) throw malformedGossip(`${encryptionFailures.wrongKey} the stream`);
 		return plain;
@@ -275,14 +276,4 @@ function unlessTruncated<T>(read: () => T | undefined): T | undefined {
 		if (errorCode(error) === "MSGPACK_TRUNCATED") return undefined;
 		throw error;
 	}
-}
-
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-	const joined = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
-	let at = 0;
-	for (const part of parts) {
-		joined.set(part, at);
-		at += part.length;
-	}
-	return joined;
 }

@@ -1,3 +1,4 @@
+import { concatBytes } from "../../../lib/collections/concat-bytes.ts";
 import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import type { Clock, Connection, Timer } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
@@ -156,7 +157,7 @@ export class YamuxSession {
 			while (this.#outbox.length > 0 && this.#endReason === undefined) {
 				const parts = this.#outbox;
 				this.#outbox = [];
-				await this.#connection.write(concatBytes(parts));
+				await this.#connection.write(joinParts(parts));
 			}
 		} catch (error) {
 			this.#end(toConnectionError(error));
@@ -172,7 +173,7 @@ export class YamuxSession {
 			onHeader: (header) => this.#handleHeader(header),
 			onBody: (_, part) => body.push(part),
 			onEnd: (header) => {
-				if (body.sizeBytes > 0) this.#streams.get(header.stream)?.onData(concatBytes(body.takePieces()));
+				if (body.sizeBytes > 0) this.#streams.get(header.stream)?.onData(joinParts(body.takePieces()));
 				this.#handleFrame(header);
 			},
 		});
@@ -321,16 +322,7 @@ function toConnectionError(error: unknown): DiscoError {
 		: new DiscoError("CONNECTION_LOST", errorMessage(error), { retryable: true });
 }
 
-function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
-	const [first] = parts;
-	if (first !== undefined && parts.length === 1) return first;
-
-	const combined = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-	let offset = 0;
-	for (const part of parts) {
-		combined.set(part, offset);
-		offset += part.length;
-	}
-
-	return combined;
+/** Joins parts. A single part, which is the common case, is not copied. */
+function joinParts(parts: readonly Uint8Array[]): Uint8Array {
+	return (parts.length === 1 ? parts[0] : undefined) ?? concatBytes(parts);
 }

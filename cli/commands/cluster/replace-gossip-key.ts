@@ -1,3 +1,4 @@
+import { retry } from "../../../lib/async/backoff.ts";
 import { randomBytes } from "node:crypto";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { keyReference } from "../../../lib/crypto/index.ts";
@@ -98,15 +99,8 @@ async function findReasonToUseGossip({ agent, catalog, membership }: Client): Pr
  * Retries a keyring request until all agents have replied. Repeating a change has no effect on agents that have already
  * applied it.
  */
-async function withRetries<Result>(request: () => Promise<Result>): Promise<Result> {
-	for (let attempt = 1; ; attempt++) {
-		try {
-			return await request();
-		} catch (error) {
-			if (attempt === attemptsMax) throw error;
-			await pause(pauseMs, nodeClock);
-		}
-	}
+function withRetries<Result>(request: () => Promise<Result>): Promise<Result> {
+	return retry(request, { clock: nodeClock, pauseMs, mayRetry: (_, failures) => failures < attemptsMax });
 }
 
 /** Waits until every agent has installed the key (`Keys`), or uses it as its primary key (`PrimaryKeys`). */

@@ -1,3 +1,4 @@
+import { retry } from "../../../lib/async/backoff.ts";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import type { RaftServer } from "../../../lib/api/index.ts";
 import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
@@ -221,17 +222,11 @@ async function restoreSnapshot(migration: Migration, clients: readonly Client[],
  * Retries a request while the new servers have no leader, which happens on busy machines, or do not know the migrated
  * tokens yet.
  */
-async function withRetries<Result>({ clock }: Migration, request: () => Promise<Result>): Promise<Result> {
+function withRetries<Result>({ clock }: Migration, request: () => Promise<Result>): Promise<Result> {
 	const deadlineMs = clock.monotonicMs() + newServersTimeoutMs;
-	for (;;) {
-		try {
-			return await request();
-		} catch (error) {
-			const isTransient = isHttpStatus(error, 500) || isHttpStatus(error, 403);
-			if (!isTransient || clock.monotonicMs() > deadlineMs) throw error;
-			await pause(retryMs, clock);
-		}
-	}
+	const mayRetry = (error: unknown) =>
+		(isHttpStatus(error, 500) || isHttpStatus(error, 403)) && clock.monotonicMs() <= deadlineMs;
+	return retry(request, { clock, pauseMs: retryMs, mayRetry });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError } from "../errors.ts";
 
 /** An event in a stream. `id` is the most recent ID that the stream has sent. */
 export interface ServerSentEvent {
@@ -22,7 +22,7 @@ const fieldPattern = /^([^:]*)(?:: ?([\s\S]*))?$/;
  * event at the end is ignored. Error: `ANSWER_TOO_LARGE`.
  */
 export async function* parseServerSentEvents(
-	body: AsyncIterable<Buffer>,
+	body: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<ServerSentEvent, void, undefined> {
 	const decoder = new TextDecoder("utf-8");
 	// The text after the last line break, kept in pieces so that a long line is not joined again for every chunk.
