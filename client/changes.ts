@@ -1,4 +1,3 @@
-import { parseServerSentEvents } from "../lib/formats/server-sent-events.ts";
 import type {
 	CatalogServiceEntry,
 	CheckStatus,
@@ -10,6 +9,7 @@ import type {
 } from "../lib/api/index.ts";
 import { pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
+import { parseServerSentEvents } from "../lib/formats/server-sent-events.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { quietMsMin } from "./cut-off.ts";
 import type { EventClient } from "./event.ts";

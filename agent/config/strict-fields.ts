@@ -1,6 +1,6 @@
-import { isCidr } from "../../lib/net/ip-networks.ts";
 import { tryParseDurationMs } from "../../lib/duration.ts";
 import { type ConfigNode, type Field, field, invalidValue } from "../../lib/hcl/index.ts";
+import { isCidr } from "../../lib/net/ip-networks.ts";
 
 /**
  * Defines a configuration field whose value must have exactly the right type, because Consul does not convert between

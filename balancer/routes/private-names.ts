@@ -1,5 +1,5 @@
-import { ipNetworks } from "../../lib/net/ip-networks.ts";
 import type { NetworkInterfaceInfo } from "node:os";
+import { ipNetworks } from "../../lib/net/ip-networks.ts";
 import { namedNetworks } from "../../lib/routes/index.ts";
 import { privateDomains } from "../../lib/routes/protection.ts";
 import type { Route } from "./types.ts";

@@ -60,7 +60,12 @@ function toProxyTarget({ protocol, hostname, port }: URL): ProxyTarget {
 }
 
 /** Makes an HTTPS agent open a tunnel through the proxy for each connection, and start TLS inside that tunnel. */
-function connectThroughProxy(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget, { tunnelMs, signal }: TransportOptions): void {
+function connectThroughProxy(
+	agent: http.Agent,
+	proxy: HttpProxy,
+	target: ProxyTarget,
+	{ tunnelMs, signal }: TransportOptions,
+): void {
 	type Connect = (options: object, done?: (error: unknown, socket?: unknown) => void) => unknown;
 	const connecting = agent as unknown as { createConnection: Connect };
 	const startTls = connecting.createConnection.bind(agent);

@@ -5,7 +5,14 @@ import { type IpAddress, parseIpAddress, parseIpBytes } from "./ip-address.ts";
 /** The private networks of RFC 1918. */
 export const privateIpv4Networks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
 /** The loopback, private and link-local networks. */
-export const lanNetworks = ["127.0.0.0/8", ...privateIpv4Networks, "169.254.0.0/16", "::1/128", "fc00::/7", "fe80::/10"];
+export const lanNetworks = [
+	"127.0.0.0/8",
+	...privateIpv4Networks,
+	"169.254.0.0/16",
+	"::1/128",
+	"fc00::/7",
+	"fe80::/10",
+];
 /** The addresses that carriers share between customers (RFC 6598). Tailscale uses them too. */
 export const sharedNetwork = "100.64.0.0/10";
 /** The addresses for benchmarks (RFC 2544). */

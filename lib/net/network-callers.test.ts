@@ -38,7 +38,7 @@ it.each([
 	expect(addresses.filter((address) => networks.has(address))).toEqual(inside.split(" "));
 });
 
-it.each([
+it.each<readonly [string, string | undefined, string | undefined]>([
 	["10.1.2.3", "10.1.2.3", "10.1.2.3"],
 	["10.1.2.3/32", "10.1.2.3/32", "10.1.2.3"],
 	["10.1.2.3/012", "10.1.2.3/12", "10.0.0.0/12"],

@@ -1,29 +1,29 @@
-import { type FSWatcher, lstatSync, readdirSync, readlinkSync, statSync, watch } from "node:fs";
-import { dirname, isAbsolute, join, parse, resolve, sep } from "node:path";
+import { readdirSync, statSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import type { FSWatcher } from "chokidar";
+import { untilNextTickMs } from "../env/aligned-timers.ts";
 import { errorCode } from "../errors.ts";
+import { nodeClock } from "./clock.ts";
 
 /** All programs of a user share the kernel's limit on watches, which can be as low as 8,192. */
 const entriesMax = 500;
-/** Linux follows at most this many symbolic links in one path. */
-const linksMax = 40;
-
-/** The paths to watch, each with the names of the entries that matter in it. */
-type Targets = Map<string, Set<string> | "all">;
+/** The balancer has other timers with this interval, so the check does not wake an idle one more often. */
+const checkMs = 6_000;
 
 /**
- * Reports that something may have changed at or below some paths, so that a chore that polls them can sleep. It watches
- * each file itself, because a write to a bind-mounted file does not show in its directory. It also watches each step on
- * the way to a file, so that it sees a rename, a changed symbolic link, and a directory that appears later.
- *
- * Some file systems, such as NFS, accept a watch but do not report every change. The chore must still poll sometimes.
+ * Reports that something may have changed at or below some paths, so that a chore that polls them can sleep. chokidar
+ * reports most changes immediately. A slow comparison of the files' stamps finds the others: a write to a bind-mounted
+ * file, a root that was replaced or mounted over, and changes on file systems such as NFS.
  */
 export class FileWatch {
 	readonly #roots: readonly string[];
 	readonly #onChange: () => void;
-	#watchers: FSWatcher[] = [];
-	/** The devices and inodes that the roots had when the watchers were created. */
+	#watcher: Promise<FSWatcher> | undefined;
+	#checkTimer: NodeJS.Timeout | undefined;
+	/** The devices and inodes that the roots had when the watcher was created. */
 	#identities = "";
-	#state: "closed" | "watching" | "unavailable" = "closed";
+	#stamp = "";
+	#isAvailable = true;
 
 	constructor(roots: readonly string[], onChange: () => void) {
 		this.#roots = roots.map((root) => resolve(root));
@@ -35,98 +35,76 @@ export class FileWatch {
 	 * example because they are too many, and the chore must then keep polling.
 	 */
 	arm(): boolean {
-		if (this.#state === "unavailable") return false;
+		if (!this.#isAvailable || this.#roots.length === 0) return this.#isAvailable;
 
-		try {
-			// A mount over a root causes no event, and leaves the watchers on the covered files.
-			const identities = this.#roots.map(identify).join();
-			if (this.#state === "watching" && identities === this.#identities) return true;
-
-			this.close();
-			this.#identities = identities;
-			const targets = findTargets(this.#roots);
-			for (const [path, names] of targets ?? []) this.#watch(path, names);
-			this.#state = targets === undefined ? "unavailable" : "watching";
-		} catch (error) {
-			if (errorCode(error) === undefined) throw error;
-			this.close();
-			// A file that has just disappeared is no reason to give up, unlike a missing permission or the kernel's limit.
-			if (errorCode(error) !== "ENOENT") this.#state = "unavailable";
+		const state = readState(this.#roots);
+		if (state === undefined) this.#giveUp();
+		else {
+			this.#stamp = state.stamp;
+			// After a root was replaced, the watcher would stay on the previous files.
+			if (this.#watcher === undefined || state.identities !== this.#identities) this.#start();
+			this.#identities = state.identities;
 		}
 
-		return this.#state === "watching";
-	}
-
-	#watch(path: string, names: Set<string> | "all"): void {
-		// The change may have replaced what is watched, so `arm` starts from the beginning.
-		const changed = () => {
-			this.close();
-			this.#onChange();
-		};
-
-		const watcher = watch(path, { persistent: false }, (_, name) => {
-			if (names === "all" || name === null || names.has(name)) changed();
-		});
-		this.#watchers.push(watcher.on("error", changed));
+		return this.#isAvailable;
 	}
 
 	close(): void {
-		for (const watcher of this.#watchers.splice(0)) watcher.close();
-		this.#state = "closed";
+		clearTimeout(this.#checkTimer);
+		void this.#watcher?.then((watcher) => watcher.close());
+		this.#watcher = undefined;
+	}
+
+	#start(): void {
+		this.close();
+		const ignored = (path: string) => isHidden(basename(path)) && !this.#roots.some((root) => root.startsWith(path));
+		this.#watcher = import("chokidar").then(({ watch }) =>
+			watch([...this.#roots], { ignoreInitial: true, persistent: false, atomic: false, ignored })
+				.on("all", () => this.#onChange())
+				.on("error", () => this.#giveUp()),
+		);
+		this.#scheduleCheck();
+	}
+
+	#scheduleCheck(): void {
+		const check = () => {
+			this.#scheduleCheck();
+			if (readState(this.#roots)?.stamp !== this.#stamp) this.#onChange();
+		};
+		this.#checkTimer = setTimeout(check, untilNextTickMs(checkMs, nodeClock)).unref();
+	}
+
+	/** Wakes the chore, so that it starts to poll. */
+	#giveUp(): void {
+		this.#isAvailable = false;
+		this.close();
+		this.#onChange();
 	}
 }
 
-function identify(path: string): string {
-	const stats = statSync(path, { throwIfNoEntry: false });
-	return `${stats?.dev}:${stats?.ino}`;
-}
+/** Hidden entries belong to editors and git. */
+const isHidden = (name: string) => name.startsWith(".");
 
-/** Returns undefined if there are too many entries below the roots. */
-function findTargets(roots: readonly string[]): Targets | undefined {
-	const targets: Targets = new Map();
+/** Describes the roots and the files below them. Returns undefined if these are too many or cannot be read. */
+function readState(roots: readonly string[]): { readonly identities: string; readonly stamp: string } | undefined {
 	const queue = [...roots];
+	const identities: string[] = [];
+	const stamps: string[] = [];
 
 	for (const path of queue) {
 		if (queue.length > entriesMax) return undefined;
 
-		const realPath = addSteps(path, targets);
-		if (realPath === undefined || targets.get(realPath) === "all") continue;
-
-		targets.set(realPath, "all");
-		if (!statSync(realPath).isDirectory()) continue;
-
-		// Hidden entries belong to editors and git. Those that a symbolic link leads through are watched as its steps.
-		const names = readdirSync(realPath).filter((name) => !name.startsWith("."));
-		for (const name of names) queue.push(join(realPath, name));
+		try {
+			const stats = statSync(path, { throwIfNoEntry: false });
+			identities.push(`${stats?.dev}:${stats?.ino}`);
+			if (!stats?.isDirectory()) stamps.push(`${path} ${stats?.ctimeMs} ${stats?.size}`);
+			else for (const name of readdirSync(path)) if (!isHidden(name)) queue.push(join(path, name));
+		} catch (error) {
+			if (errorCode(error) === undefined) throw error;
+			// A file that has just disappeared is no reason to give up, unlike a missing permission.
+			if (!["ENOENT", "ENOTDIR"].includes(errorCode(error) ?? "")) return undefined;
+		}
 	}
 
-	return targets;
-}
-
-/** Resolves a path as the kernel does, and adds each directory on the way. Returns undefined if it leads nowhere. */
-function addSteps(path: string, targets: Targets): string | undefined {
-	const steps = path.split(sep);
-	let current = parse(path).root;
-
-	for (let links = 0; steps.length > 0; ) {
-		const name = steps.shift() ?? "";
-		if (name === "..") current = dirname(current);
-		if (name === "" || name === "." || name === "..") continue;
-
-		const names = targets.get(current) ?? new Set();
-		targets.set(current, names === "all" ? names : names.add(name));
-
-		const next = join(current, name);
-		const stats = statSync(current).isDirectory() ? lstatSync(next, { throwIfNoEntry: false }) : undefined;
-		if (stats === undefined || links > linksMax) return undefined;
-
-		if (stats.isSymbolicLink()) {
-			const target = readlinkSync(next);
-			links++;
-			steps.unshift(...target.split(sep));
-			if (isAbsolute(target)) current = parse(target).root;
-		} else current = next;
-	}
-
-	return current;
+	return { identities: identities.slice(0, roots.length).join(), stamp: [...identities, ...stamps].join("\n") };
 }

@@ -1,6 +1,7 @@
 /** Code that is shared by the balancers and `disco routes`: route addresses and their KV keys. */
-export { parseRouteAddress, parseRouteHost, type RouteAddress, routeAddressText, wildcardForHost } from "./address.ts";
+
 export { networksOverlap } from "../net/ip-networks.ts";
+export { parseRouteAddress, parseRouteHost, type RouteAddress, routeAddressText, wildcardForHost } from "./address.ts";
 export { type Bans, formatBans, parseBannedNetwork, parseBans, parseCidr } from "./bans.ts";
 export { withCrashLoops } from "./crash-loops.ts";
 export { failingClientsMin } from "./failing-clients.ts";

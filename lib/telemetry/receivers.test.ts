@@ -1,4 +1,3 @@
-import { parseRetryAfter } from "../fetch/exchange.ts";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -6,6 +5,7 @@ import { text } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Trace } from "../api/index.ts";
 import { FakeClock } from "../env/testing/index.ts";
+import { parseRetryAfter } from "../fetch/exchange.ts";
 import { createLogger } from "../log/index.ts";
 import { type OtlpDestination, parseDestinations } from "./destinations.ts";
 import { createTraceSender, pushMetrics } from "./index.ts";
@@ -86,7 +86,9 @@ describe("a receiver's response", () => {
 	});
 
 	it("asks for a wait in seconds or until a date", () => {
-		const waits = ["120", "Thu, 01 Jan 1970 00:01:00 GMT", "soon", undefined].map((each) => parseRetryAfter({ headers: { "retry-after": each } }, 1_000, 100_000));
+		const waits = ["120", "Thu, 01 Jan 1970 00:01:00 GMT", "soon", undefined].map((each) =>
+			parseRetryAfter({ headers: { "retry-after": each } }, 1_000, 100_000),
+		);
 		expect(waits).toEqual([101_000, 60_000, undefined, undefined]);
 	});
 });

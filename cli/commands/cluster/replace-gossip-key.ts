@@ -1,6 +1,6 @@
-import { retry } from "../../../lib/async/backoff.ts";
 import { randomBytes } from "node:crypto";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
+import { retry } from "../../../lib/async/backoff.ts";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";

@@ -1,6 +1,6 @@
-import { retry } from "../../../lib/async/backoff.ts";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import type { RaftServer } from "../../../lib/api/index.ts";
+import { retry } from "../../../lib/async/backoff.ts";
 import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";

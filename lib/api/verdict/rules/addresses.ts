@@ -1,5 +1,5 @@
-import { benchmarkNetwork, ipNetworks, lanNetworks, sharedNetwork } from "../../../net/ip-networks.ts";
 import { isIP } from "node:net";
+import { benchmarkNetwork, ipNetworks, lanNetworks, sharedNetwork } from "../../../net/ip-networks.ts";
 import { isLoopbackHost } from "../../../net/loopback.ts";
 
 /**
