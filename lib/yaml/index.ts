@@ -6,4 +6,4 @@ export { YamlError } from "./error.ts";
 export { type PlainYaml, plainYaml } from "./plain.ts";
 export { readYaml, readYamlDocuments, readYamlInSteps, type YamlOptions } from "./read.ts";
 export type { YamlRules, YamlScalar } from "./scalar.ts";
-export type { YamlMap, YamlValue } from "./values.ts";
+export type { YamlMap, YamlValue } from "./types.ts";

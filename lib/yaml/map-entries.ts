@@ -1,6 +1,6 @@
 import type { Fail } from "./error.ts";
 import type { YamlRules, YamlScalar } from "./scalar.ts";
-import type { YamlMap, YamlValue } from "./values.ts";
+import type { YamlMap, YamlValue } from "./types.ts";
 
 /** The key that merges in the entries of other maps. */
 export const mergeKey = "<<";

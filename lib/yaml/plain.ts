@@ -1,4 +1,4 @@
-import type { YamlValue } from "./values.ts";
+import type { YamlValue } from "./types.ts";
 
 /**
  * A YAML value in JSON's types: maps are objects with string keys, and integers are numbers unless that would lose
