@@ -5,26 +5,19 @@ import { unknownFormat } from "./segment-scan.ts";
 /**
  * Files in the log directory:
  *
- * - `raft.db`: one line with the name and version of the layout, which is `localFormat` for the single-server log of
- *   older versions and `raftFormat` otherwise. The file deliberately has the same name as Consul's database, so that
- *   Consul fails if it is started on our directory, instead of starting with an empty state. Likewise, disco rejects
- *   Consul's database
+ * - `raft.db`: one line with the name and version of the layout. The file deliberately has the same name as Consul's
+ *   database, so that Consul fails if it is started on our directory, instead of starting with an empty state.
+ *   Likewise, disco rejects Consul's database
  * - `vote`: the current term and vote (`hard-state.ts`)
  * - `commit`: the newest entry that is known to be committed (`commit-file.ts`)
  * - `given-up`: keeps a server from starting after the cluster was recovered without it (`agent/runtime/given-up.ts`)
  * - `peers.info`: instructions for operators whose cluster has lost servers
  * - `log-NUMBER`: a segment of the log; the number (20 digits, so that names sort) is the index of its first entry
  * - `snapshot-NUMBER`: the state after entry NUMBER
- * - `upgraded-NUMBER`: a staged snapshot that replaces all other files when a single-server log is converted to a Raft
- *   log (`upgrade-local.ts`)
  * - `*.tmp`: left behind by a crash, removed at the next start
  */
-export const localFormat = "disco-log 1";
 export const raftFormat = "disco-raft 1";
 const layoutFile = "raft.db";
-export const stagedPrefix = "upgraded-";
-/** The name that older versions gave the layout file. */
-const previousLayoutFile = "format";
 /** The size limit for the layout file. A larger file cannot be ours. */
 const layoutBytesMax = 64;
 
@@ -54,10 +47,6 @@ export function snapshotPath(dir: string, index: number): string {
 	return `${dir}/snapshot-${padIndex(index)}`;
 }
 
-export function stagedSnapshotPath(dir: string, index: number): string {
-	return `${dir}/${stagedPrefix}${padIndex(index)}`;
-}
-
 /** Marks the directory as having the Raft layout. */
 export async function writeRaftLayout(disk: Disk, dir: string): Promise<void> {
 	await disk.writeAtomic(`${dir}/${layoutFile}`, new TextEncoder().encode(`${raftFormat}\n`));
@@ -76,55 +65,40 @@ export async function findMissingFiles(disk: Disk, dir: string, { segments, snap
 }
 
 /**
- * Creates the directory if needed, removes leftovers from a crash, and returns the log's files. `upgrade` is called if
- * the directory has the single-server layout, or if an earlier upgrade was interrupted. Fails with `LOG_FORMAT_UNKNOWN`
- * if the layout is not `expectedFormat`.
+ * Creates the directory if needed, removes leftovers from a crash, and returns the log's files. Fails with
+ * `LOG_FORMAT_UNKNOWN` if the directory has another layout.
  */
-export async function openLogDir(
-	disk: Disk,
-	dir: string,
-	expectedFormat = localFormat,
-	upgrade?: () => Promise<void>,
-): Promise<LogFiles> {
+export async function openLogDir(disk: Disk, dir: string): Promise<LogFiles> {
 	await disk.makeDir(dir);
 	const layout = await readLogLayout(disk, dir);
 	const names = await disk.list(dir);
-
-	const needsUpgrade =
-		layout === localFormat || names.some((name) => parseFileNumber(name, stagedPrefix) !== undefined);
-	if (upgrade !== undefined && needsUpgrade) {
-		await upgrade();
-		return openLogDir(disk, dir, expectedFormat);
-	}
 
 	for (const name of names) if (name.endsWith(".tmp")) await disk.remove(`${dir}/${name}`);
 	const files = { segments: parseFileNumbers(names, "log-"), snapshots: parseFileNumbers(names, "snapshot-") };
 
 	const path = `${dir}/${layoutFile}`;
 	if (layout === undefined && files.segments.length + files.snapshots.length > 0)
-		throw unknownFormat(path, "(missing)", JSON.stringify(expectedFormat));
-	if (layout !== undefined && layout !== expectedFormat)
-		throw unknownFormat(path, JSON.stringify(layout), JSON.stringify(expectedFormat));
+		throw unknownFormat(path, "(missing)", JSON.stringify(raftFormat));
+	if (layout !== undefined && layout !== raftFormat)
+		throw unknownFormat(path, JSON.stringify(layout), JSON.stringify(raftFormat));
 
-	// Write the layout file if the directory is new, or if the file is missing, has its old name or was blanked by a
-	// power failure.
-	if (layout === undefined || !names.includes(layoutFile) || isBlank((await disk.read(path)) ?? new Uint8Array())) {
-		await disk.writeAtomic(path, new TextEncoder().encode(`${expectedFormat}\n`));
-		if (names.includes(previousLayoutFile)) await disk.remove(`${dir}/${previousLayoutFile}`);
-	}
+	// The layout file is missing in a new directory, and a power failure can blank it.
+	if (isBlank((await disk.read(path)) ?? new Uint8Array())) await writeRaftLayout(disk, dir);
 	if (!names.includes("peers.info")) await disk.writeAtomic(`${dir}/peers.info`, new TextEncoder().encode(peersInfo));
 
 	return files;
 }
 
 /**
- * Returns the layout of a log directory ("disco-log 1", "disco-raft 1"), or undefined for a new directory. Fails with
+ * Returns the layout of a log directory (such as "disco-raft 1"), or undefined for a new directory. Fails with
  * `LOG_FORMAT_UNKNOWN` if the directory holds another program's state.
  */
 export async function readLogLayout(disk: Disk, dir: string): Promise<string | undefined> {
 	const path = `${dir}/${layoutFile}`;
-	const content = (await disk.read(path)) ?? (await disk.read(`${dir}/${previousLayoutFile}`));
-	if (content === undefined || isBlank(content)) return inferLayout(await disk.list(dir));
+	const content = await disk.read(path);
+	// Without a usable layout file, the vote file shows that the directory is ours.
+	if (content === undefined || isBlank(content))
+		return (await disk.list(dir)).includes("vote") ? raftFormat : undefined;
 
 	const line = new TextDecoder().decode(content.subarray(0, layoutBytesMax));
 	if (content.length <= layoutBytesMax && /^disco-[a-z]+ \d+\n$/.test(line)) return line.trim();
@@ -141,19 +115,8 @@ export async function readLogLayout(disk: Disk, dir: string): Promise<string | u
  * match that of our layout file, so that another program's zero-filled database is not mistaken for it.
  */
 function isBlank(bytes: Uint8Array): boolean {
-	const hasExpectedLength = [0, localFormat.length + 1, raftFormat.length + 1].includes(bytes.length);
+	const hasExpectedLength = [0, raftFormat.length + 1].includes(bytes.length);
 	return hasExpectedLength && bytes.every((byte) => byte === 0);
-}
-
-/**
- * Infers the layout from the other files when the layout file is missing or blank. Only the Raft layout has a vote
- * file, so log files without one belong to the single-server layout. An upgrade writes the vote file only after it has
- * converted the data.
- */
-function inferLayout(names: readonly string[]): string | undefined {
-	if (names.includes("vote")) return raftFormat;
-	const logFileCount = parseFileNumbers(names, "log-").length + parseFileNumbers(names, "snapshot-").length;
-	return logFileCount > 0 ? localFormat : undefined;
 }
 
 function parseFileNumbers(names: readonly string[], prefix: string): number[] {
@@ -161,7 +124,7 @@ function parseFileNumbers(names: readonly string[], prefix: string): number[] {
 }
 
 /** Returns the number in a file's name, or undefined if the name has another form. */
-export function parseFileNumber(name: string, prefix: string): number | undefined {
+function parseFileNumber(name: string, prefix: string): number | undefined {
 	const number = name.startsWith(prefix) ? name.slice(prefix.length) : "";
 	return /^\d{20}$/.test(number) ? Number(number) : undefined;
 }

@@ -24,7 +24,6 @@ import type { RaftTransport } from "./raft-transport.ts";
 import { recoverPeers } from "./recover-peers.ts";
 import type { StateMachine } from "./replicated-log.ts";
 import { createStateStream, receiveState } from "./state-stream.ts";
-import { upgradeLocalLog } from "./upgrade-local.ts";
 
 export interface RaftLoopOptions<Result> {
 	readonly self: Peer;
@@ -195,7 +194,6 @@ export class RaftLoop<Result> {
 		const readProgress = new ProgressReporter(clock, options.onProgress);
 		const storeOptions = {
 			...options,
-			upgrade: () => upgradeLocalLog(options),
 			yieldToEventLoop: createYielder(clock),
 			onRead: (entryCount: number) => readProgress.update({ stage: "read", entryCount }),
 		};

@@ -248,6 +248,30 @@ describe("Raft's store", () => {
 		await expect(open(disk)).rejects.toMatchObject({ code });
 	});
 
+	it.each([
+		["a layout of a newer version", new TextEncoder().encode("disco-raft 2\n"), "run the version that wrote it"],
+		["Consul's database", new Uint8Array(4096).fill(7), "disco snapshot restore"],
+	])("refuses %s, and says what to do", async (_, content, advice) => {
+		const disk = new FakeDisk();
+		await disk.writeAtomic(`${dir}/raft.db`, content);
+		await expect(open(disk)).rejects.toMatchObject({
+			code: "LOG_FORMAT_UNKNOWN",
+			message: expect.stringContaining(advice),
+		});
+	});
+
+	it("leaves a log alone that has lost both its vote and its layout file", async () => {
+		const disk = new FakeDisk();
+		const { store } = await open(disk);
+		await store.append([entry(1, 1)]);
+		await store.close();
+		for (const name of ["vote", "raft.db"]) await disk.remove(`${dir}/${name}`);
+
+		const before = await disk.list(dir);
+		await expect(open(disk)).rejects.toMatchObject({ code: "LOG_FORMAT_UNKNOWN" });
+		expect(await disk.list(dir)).toEqual(before);
+	});
+
 	it("does not start without its vote: it could vote twice", async () => {
 		const disk = new FakeDisk();
 		const { store } = await open(disk);

@@ -7,7 +7,6 @@ import {
 	findMissingFiles,
 	type LogFiles,
 	openLogDir,
-	raftFormat,
 	segmentPath,
 	snapshotPath,
 	writeRaftLayout,
@@ -45,8 +44,6 @@ export interface StoreOptions {
 	readonly disk: Disk;
 	readonly dir: string;
 	readonly random: Random;
-	/** Converts a directory that has the previous, single-server layout. */
-	readonly upgrade?: () => Promise<void>;
 	/** Called periodically while a long log is read, so that reading it does not block the event loop. */
 	readonly yieldToEventLoop?: () => Promise<void>;
 	/** Called during startup with the number of entries read so far. */
@@ -91,7 +88,7 @@ export class RaftStore {
 		readonly snapshot: StoredSnapshot | undefined;
 	}> {
 		const { disk, dir } = options;
-		const files = await openLogDir(disk, dir, raftFormat, options.upgrade);
+		const files = await openLogDir(disk, dir);
 		const stored = await readHardState(disk, dir);
 		requireNewestSegment(dir, files, stored);
 

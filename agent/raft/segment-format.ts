@@ -33,8 +33,7 @@ const magic = new TextEncoder().encode("DISCOLOG");
 
 /**
  * `command` is applied to the state machine. `leader-began` is a new leader's first entry. `barrier` only waits for the
- * entries before it. `configuration` lists the cluster's servers. `restore` carries part of a snapshot. Only Raft
- * writes the last three types; the single-server log of older versions did not have them.
+ * entries before it. `configuration` lists the cluster's servers. `restore` carries part of a snapshot.
  */
 export type StoredEntryType = "command" | "leader-began" | "barrier" | "configuration" | "restore";
 /** A type is stored as its position in this list. */

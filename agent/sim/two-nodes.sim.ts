@@ -1,7 +1,5 @@
 import { expect, it } from "vitest";
 import { between } from "../../lib/env/testing/index.ts";
-import type { StateMachine } from "../raft/index.ts";
-import { LocalLog } from "../raft/testing/local-log.ts";
 import { type MachineEnvironment, Simulation } from "./index.ts";
 
 const addresses = ["10.0.0.1", "10.0.0.2"] as const;
@@ -13,7 +11,7 @@ const faults = { delayMsMin: 1, delayMsMax: 80, lossRate: 0.2, duplicateRate: 0.
 type Delivered = Set<string>;
 
 /**
- * Starts a node that sends numbered parcels to its peer until each is acknowledged, stores received parcels in its log,
+ * Starts a node that sends numbered parcels to its peer until each is acknowledged, stores received parcels on its disk,
  * and acknowledges them when they are stored. This is enough to show the effects of loss, duplication, partitions,
  * crashes and a slow disk.
  */
@@ -23,18 +21,16 @@ async function startNode(
 	peer: string,
 	delivered: Delivered,
 ): Promise<ReadonlySet<string>> {
-	const { clock, random, network, disk }: MachineEnvironment = simulation.boot(self);
-	const stored = new Set<string>();
-	const machine: StateMachine<void> = {
-		apply: (_, command) => void stored.add(new TextDecoder().decode(command)),
-		snapshot: () => [new TextEncoder().encode(JSON.stringify([...stored]))],
-		restore: async (pieces) => {
-			for await (const piece of pieces)
-				for (const name of JSON.parse(new TextDecoder().decode(piece))) stored.add(name);
-		},
-	};
-	const log = new LocalLog({ disk, dir: "raft", random, machine, snapshotAfterEntries: 25 });
-	await log.start();
+	const { clock, network, disk }: MachineEnvironment = simulation.boot(self);
+	await disk.makeDir("parcels");
+	const names = (await disk.list("parcels")).filter((name) => !name.endsWith(".tmp"));
+	const stored = new Set(names.map(decodeURIComponent));
+	const storing = new Set<string>();
+	async function store(parcel: string): Promise<void> {
+		storing.add(parcel);
+		await disk.writeAtomic(`parcels/${encodeURIComponent(parcel)}`, new Uint8Array());
+		stored.add(parcel);
+	}
 	simulation.trace(`${self} has ${stored.size} parcels`);
 
 	const send = (text: string) => socket.send(new TextEncoder().encode(text), { host: peer, port });
@@ -43,8 +39,8 @@ async function startNode(
 		simulation.trace(`${self} gets ${kind} ${parcel}`);
 		if (kind === "stored") delivered.add(parcel);
 		else if (stored.has(parcel)) send(`stored ${parcel}`);
-		else
-			log.propose(new TextEncoder().encode(parcel)).then(
+		else if (!storing.has(parcel))
+			store(parcel).then(
 				() => send(`stored ${parcel}`),
 				() => undefined,
 			);
