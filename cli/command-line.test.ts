@@ -18,7 +18,7 @@ async function run(args: readonly string[], env: Record<string, string> = {}) {
 	return { exitCode, stdout, stderr };
 }
 
-const allCommands = async () => (await run(["complete", "--", ""])).stdout.trim().split("\n").sort();
+const allCommands = async () => (await run(["complete", "-names", "--", ""])).stdout.trim().split("\n").sort();
 
 describe("command line", () => {
 	it.each([
@@ -139,20 +139,20 @@ describe("command line", () => {
 	});
 
 	it.each([
-		[["complete", "--", "ope"], "operator\n"],
-		[["complete", "--", "operator", "raft", ""], "list-peers\nremove-peer\ntransfer-leader\n"],
-		[["complete", "--", "rea"], "reachability\n"],
-		[["complete", "--", "reachability", "-ver"], "-verbose\n"],
-		[["complete", "--", "kv", "get", "-rec"], "-recurse\n"],
-		[["complete", "--", "kv", "get", "--rec"], "-recurse\n"],
-		[["complete", "--", "kv", "get", "-recurse", ""], ""],
-		[["complete", "--", "frob", ""], ""],
-		[["complete", "--", "help", "kv", "g"], "get\n"],
-		[["complete", "--", "routes", "-form"], "-format\n"],
+		[["complete", "-names", "--", "ope"], "operator\n"],
+		[["complete", "-names", "--", "operator", "raft", ""], "list-peers\nremove-peer\ntransfer-leader\n"],
+		[["complete", "-names", "--", "rea"], "reachability\n"],
+		[["complete", "-names", "--", "reachability", "-ver"], "-verbose\n"],
+		[["complete", "-names", "--", "kv", "get", "-rec"], "-recurse\n"],
+		[["complete", "-names", "--", "kv", "get", "--rec"], "-recurse\n"],
+		[["complete", "-names", "--", "kv", "get", "-recurse", ""], ""],
+		[["complete", "-names", "--", "frob", ""], ""],
+		[["complete", "-names", "--", "help", "kv", "g"], "get\n"],
+		[["complete", "-names", "--", "routes", "-form"], "-format\n"],
 		// The agent is unreachable.
 		[["complete", "-names", "--", "kv", "get", ""], ""],
 		[["complete", "-names", "--", "services", "re"], "register\n"],
-		[["complete", "--", "agent", "-data"], "-data-dir\n-datacenter\n"],
+		[["complete", "-names", "--", "agent", "-data"], "-data-dir\n-datacenter\n"],
 	])("%j", async (args, stdout) => {
 		expect(await run(args)).toEqual({ exitCode: 0, stdout, stderr: "" });
 	});

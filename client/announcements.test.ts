@@ -111,7 +111,7 @@ it("leaves out the instances of working routes, and then the last routes", async
 	expect(bodies[1]?.length).toBeLessThan(256 * 1024);
 });
 
-it("also reports a problem in the fields that agents of 0.3.0 pass on", async () => {
+it("a tool with a problem is not ready", async () => {
 	const Problems = [{ Code: "docker-unreachable", Text: "no Docker" }];
 	const { client, bodies } = await start({ "X-Disco-Announce": "true" }, 200, [], { Problems });
 	await client.status.leader();

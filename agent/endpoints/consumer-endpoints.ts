@@ -21,8 +21,8 @@ export interface ConsumerEndpoints {
 	 * Replaces what one agent has reported: its clients and tools, or only its tools. `encoded` is a `ConsumerReport` as
 	 * JSON. Fails with `CONSUMERS_TOO_MANY` if the leader has no room for the report.
 	 *
-	 * Returns whether the next report may be an update of this one. That is false for a leader up to 0.6.0, and after an
-	 * update whose previous report the leader does not have. The agent then has to send its whole report.
+	 * Returns whether the next report may be an update of this one. That is false after an update whose previous
+	 * report the leader does not have. The agent then has to send its whole report.
 	 */
 	report(node: string, encoded: string, options: WriteOptions): Promise<boolean>;
 	/** Returns the consumers of a service, node or key, ordered by the time of their first request. */

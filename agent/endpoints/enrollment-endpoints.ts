@@ -13,7 +13,7 @@ export interface JoinTokenInput {
 	readonly node: string;
 	/**
 	 * Set if the agents that the token admits receive neither a balancer token nor the key that protects the routes'
-	 * certificates. Leaders running 0.3.0 or older reject this field.
+	 * certificates.
 	 */
 	readonly noBalancer?: true;
 }

@@ -8,10 +8,6 @@ export interface ServerPool {
 	servers(): readonly RaftServer[];
 	/** Returns the log index at which the servers last changed; 0 if they never changed. */
 	changeIndex(): number;
-	/**
-	 * Returns whether every server can apply the commands that newer versions of disco added. If absent, they all can.
-	 */
-	readonly knowNewCommands?: () => boolean;
 	/** Returns the newest data format that all servers support. If absent, that is the current format. */
 	readonly dataFormat?: () => number;
 	/**

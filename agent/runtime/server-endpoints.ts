@@ -200,7 +200,6 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			logger,
 			isClockCompared: options.isClockCompared ?? (() => true),
 			leadership: options.leadership,
-			pool: options.serverPool,
 		});
 		return acl;
 	};
@@ -260,7 +259,6 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			random,
 			datacenter,
 			domain: options.domain ?? "consul",
-			pool: options.serverPool,
 			enrollment: () => options.enrollment?.(),
 		}),
 		...(acl === undefined ? {} : { acl }),

@@ -144,10 +144,12 @@ export type EnrollmentChange =
 
 export type EnrollmentSnapshotRecord =
 	/**
-	 * The enrollment record. It also includes the fields of data format 3, so that older servers can read the snapshots
-	 * of newer ones during an upgrade. The kind is called "membership" rather than "enrollment", and cannot be renamed,
-	 * because `disco snapshot` displays it.
+	 * The enrollment record. The kind is called "membership" rather than "enrollment", and cannot be renamed, because
+	 * `disco snapshot` displays it.
 	 */
-	| { readonly kind: "membership"; readonly value: LegacyEnrollmentContent & Indexed & Partial<EnrollmentContent> }
+	| {
+			readonly kind: "membership";
+			readonly value: EnrollmentRecord | (LegacyEnrollmentContent & Indexed & Partial<EnrollmentContent>);
+	  }
 	| { readonly kind: "join-token"; readonly value: JoinTokenRecord }
 	| { readonly kind: "admission"; readonly value: AdmissionRecord };

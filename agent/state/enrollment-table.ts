@@ -101,7 +101,7 @@ export class EnrollmentTable {
 
 	snapshot(): readonly EnrollmentSnapshotRecord[] {
 		return [
-			...(this.#record === undefined ? [] : [{ kind: "membership", value: withLegacyFields(this.#record) } as const]),
+			...(this.#record === undefined ? [] : [{ kind: "membership", value: this.#record } as const]),
 			...this.tokens().map((value) => ({ kind: "join-token", value }) as const),
 			...this.admissions().map((value) => ({ kind: "admission", value }) as const),
 		];
@@ -127,10 +127,4 @@ function toCurrentFormat(content: LegacyEnrollmentContent | EnrollmentContent): 
 	const signer = { certificate: authority, chain: [], sealedKey, sealKeys: {} };
 	// Content that is already in the current format has both fields, so `current` overrides these fallbacks.
 	return { authorities: [authority], signer, ...current };
-}
-
-/** Adds the fields of data format 3, so that older servers can read the record from a snapshot. */
-function withLegacyFields(record: EnrollmentRecord) {
-	const { certificate, sealedKey } = record.signer;
-	return { ...record, authority: certificate, sealedKey };
 }

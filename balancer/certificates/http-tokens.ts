@@ -19,9 +19,7 @@ export function pendingTokens(records: SharedRecords): ReadonlyMap<string, reado
 		const { order } = parseHostRecord(records.get(key));
 		if (order === undefined || order.challenge === "dns-01") continue;
 
-		// Balancers up to version 0.4.0 do not store the tokens of their orders. Tokens are matched as prefixes, so the
-		// empty string makes this balancer respond to every token until such an order is finished.
-		const { tokens = [""] } = order;
+		const { tokens = [] } = order;
 		const [host = ""] = key.slice(storeKeys.hosts.length).split("/");
 		if (tokens.length > 0) byHost.set(host, [...(byHost.get(host) ?? []), ...tokens]);
 	}

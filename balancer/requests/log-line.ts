@@ -24,7 +24,7 @@ export interface LogLine {
 	readonly port: number;
 	/** The number of open requests in the backend; 0 if the template does not send it. */
 	readonly backendOpen: number;
-	/** The bytes that the client has sent, including the headers. Templates up to 0.6.0 do not log them. */
+	/** The bytes that the client has sent, including the headers; undefined if the template does not send them. */
 	readonly sentBytes: number | undefined;
 	/** The `Content-Length` of the request; 0 if it has none, or if the template does not send it. */
 	readonly bodyBytes: number;

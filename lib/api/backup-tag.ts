@@ -14,8 +14,8 @@ export interface BackupState {
 	 * configured command afterwards), or empty if none failed.
 	 */
 	readonly failed: "" | "save" | "command";
-	/** Whether `backup.command` is set. Absent for servers up to 0.6.0, which do not report it. */
-	readonly hasCommand?: boolean;
+	/** Whether `backup.command` is set. */
+	readonly hasCommand: boolean;
 }
 
 /**
@@ -23,8 +23,7 @@ export interface BackupState {
  * the last field is 0 or 1. Readers ignore the fields after those that they know.
  */
 export function backupTagOf({ intervalMs, newestMs, failed, hasCommand }: BackupState): string {
-	const tag = `${Math.ceil(intervalMs / 1000)},${Math.floor(newestMs / 1000)},${failed}`;
-	return hasCommand === undefined ? tag : `${tag},${Number(hasCommand)}`;
+	return `${Math.ceil(intervalMs / 1000)},${Math.floor(newestMs / 1000)},${failed},${Number(hasCommand)}`;
 }
 
 /** Decodes the state from a member's tags. Returns undefined if the member does not make backups. */
@@ -38,7 +37,7 @@ export function backupStateOf(tags: Readonly<Record<string, string>>): BackupSta
 		newestMs: Number(newest) * 1000,
 		// A newer server may report a step that this version does not know. Treat it as a failed save.
 		failed: failed === "" || failed === "command" ? failed : "save",
-		...(command !== undefined && { hasCommand: command === "1" }),
+		hasCommand: command === "1",
 	};
 }
 

@@ -121,9 +121,8 @@ export interface Verdict {
 	readonly Balancers?: readonly {
 		readonly Host: string;
 		readonly RoutesLeftOut: number;
-		/** Agents up to version 0.5.0 send neither `Node` nor `StartedAt`. */
-		readonly Node?: string;
-		readonly StartedAt?: string;
+		readonly Node: string;
+		readonly StartedAt: string;
 	}[];
 }
 
@@ -165,8 +164,8 @@ export interface VerdictOverview {
 		readonly Node: string;
 		readonly Time: string;
 		readonly AgeSeconds: number;
-		/** Whether that server has a `backup.command`. Absent if it does not report this, like those up to 0.6.0. */
-		readonly HasCommand?: boolean;
+		/** Whether that server has a `backup.command`. */
+		readonly HasCommand: boolean;
 	} | null;
 	readonly Certificates: readonly { readonly Source: string; readonly ValidUntil: string }[];
 	/** How many servers, nodes, routes and services are healthy. `Services` is null if the services could not be read. */

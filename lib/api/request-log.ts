@@ -83,7 +83,7 @@ export interface BalancerQuestion extends Omit<RequestLogQuestion, "After"> {
 	 * was none.
 	 */
 	readonly After: number;
-	/** Turns this into a traffic query. Balancers up to 0.4.0 ignore it and send an empty log. */
+	/** Turns this into a traffic query. */
 	readonly Traffic?: TrafficQuestion;
 }
 

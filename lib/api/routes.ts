@@ -25,20 +25,19 @@ export interface RouteReport {
 	readonly Total: number;
 	/** Descriptions of the route's problems, with the most important one first. */
 	readonly Problems: readonly string[];
-	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
+	/** The kind of the first problem. Absent if there is no problem. */
 	readonly Cause?: RouteCause;
-	/** Set if the first problem is that visitors give up waiting. Balancers up to 0.6.0 never send it. */
+	/** Set if the first problem is that visitors give up waiting. */
 	readonly IsHanging?: true;
 	/**
 	 * Hashes of the clients whose requests keep failing, if they are too few for this balancer to report a problem.
-	 * Balancers up to 0.6.0 never send it.
 	 */
 	readonly FailingClients?: readonly string[];
-	/** When the problem began. Absent if the route has no problem. Balancers up to 0.5.0 never send it. */
+	/** When the problem began. Absent if the route has no problem. */
 	readonly Since?: string;
 	/**
 	 * When requests last succeeded; a few 4xx responses do not count as success. Absent if no request has succeeded since
-	 * the balancer started. Balancers up to 0.5.0 never send it.
+	 * the balancer started.
 	 */
 	readonly ServedAt?: string;
 	/**

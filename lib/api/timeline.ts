@@ -32,8 +32,7 @@ export interface TimelineEntry {
 	/** The first line of the check's output. */
 	readonly Output?: string;
 	/**
-	 * Set if the status in `Before` or `After` is `critical` only because the check had no result yet. Servers up to
-	 * 0.8.0 do not report this.
+	 * Set if the status in `Before` or `After` is `critical` only because the check had no result yet.
 	 */
 	readonly Starting?: "before" | "after";
 	/** Who made the change, if known. */

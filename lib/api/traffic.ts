@@ -53,7 +53,7 @@ export interface InstanceProbe {
 	 * - `responds`: the instance responded, but the response (a 404, for example) does not show whether it works.
 	 */
 	readonly State: "pending" | "works" | "responds" | "fails";
-	/** The status of the last response. Balancers up to 0.6.0 follow no redirect. */
+	/** The status of the last response. */
 	readonly Status?: number;
 	/** The path of the last request, if the probe followed a redirect. */
 	readonly RedirectedTo?: string;
@@ -85,12 +85,12 @@ export interface InstanceTraffic {
 	readonly Counts: TrafficCounts;
 	/**
 	 * How many clients have left without a response, by the seconds that they waited: 0, 1 and so on, up to 60 or more.
-	 * Aborted uploads count as 0. Absent if there are none, and in the reports of balancers up to 0.7.0.
+	 * Aborted uploads count as 0. Absent if there are none.
 	 */
 	readonly Departures?: readonly number[];
 	/**
 	 * The bytes received so far of the requests that have no response headers yet, in all HAProxy processes. Present only
-	 * on request. Balancers up to 0.7.0 omit it.
+	 * on request.
 	 */
 	readonly UploadedBytes?: number;
 	/**
@@ -99,8 +99,7 @@ export interface InstanceTraffic {
 	 */
 	readonly Probe?: InstanceProbe;
 	/**
-	 * The instance's role in a deployment, as far as this balancer knows. Balancers of version 0.5.0 do not support
-	 * standby and omit it.
+	 * The instance's role in a deployment, as far as this balancer knows.
 	 *
 	 * - `none`: the instance is not part of a deployment.
 	 * - `serves`: it belongs to the version that should receive the requests.
@@ -116,8 +115,7 @@ export interface TrafficSeries {
 	readonly ClientErrors: readonly number[];
 	readonly Errors: readonly number[];
 	/**
-	 * Requests whose visitors gave up waiting. They are failures too, but not part of `Errors`. Absent if there are none,
-	 * and in the reports of balancers up to 0.6.0.
+	 * Requests whose visitors gave up waiting. They are failures too, but not part of `Errors`. Absent if there are none.
 	 */
 	readonly GaveUp?: readonly number[];
 	/** The mean response time; 0 without a response. */
@@ -162,8 +160,7 @@ export interface RouteTrafficDetail {
 	/** Set in the `counts` view while the route is waiting for HAProxy to reload. */
 	readonly IsLoading?: boolean;
 	/**
-	 * In the `counts` view, whether the route's requests are waiting for `disco deploy`. Balancers up to 0.6.0 omit it,
-	 * and hold requests only for the route's hold time.
+	 * In the `counts` view, whether the route's requests are waiting for `disco deploy`.
 	 */
 	readonly IsHeld?: boolean;
 	/** Present only in the other views, and only if the route has had traffic. */

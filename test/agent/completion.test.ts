@@ -77,10 +77,6 @@ zpty -d terminal`;
 		expect(await run(script, "zsh")).toContain("the value");
 		expect(existsSync(join(dir, "ran"))).toBe(false);
 	});
-
-	it("gives no names to the script of 0.2.0, which would evaluate them", async () => {
-		expect((await disco("complete", "--", "kv", "get", "app/")).stdout).toBe("");
-	});
 });
 
 const disco = (...words: string[]) =>

@@ -25,14 +25,11 @@ export function isServer(member: AgentMember | undefined): boolean {
 }
 
 /**
- * Returns a member's software version: `disco 0.3.0` or `Consul 1.14.4`. The `build` tag of a disco member is
- * `API_VERSION:VERSION:disco`, or only `API_VERSION:disco` in disco 0.1.0. In Consul, the tag begins with Consul's
- * version.
+ * Returns a member's software version: `disco 0.9.0` or `Consul 1.14.4`. The `build` tag of a disco member is
+ * `API_VERSION:VERSION:disco`. In Consul, the tag begins with Consul's version.
  */
 export function describeVersion(member: AgentMember | undefined): string {
 	const [apiVersion, discoVersion, name] = member?.Tags["build"]?.split(":") ?? [];
 	if (apiVersion === undefined) return "";
-	return [discoVersion, name].includes("disco")
-		? `disco ${name === undefined ? "0.1.0" : discoVersion}`
-		: `Consul ${apiVersion}`;
+	return name === "disco" ? `disco ${discoVersion}` : `Consul ${apiVersion}`;
 }

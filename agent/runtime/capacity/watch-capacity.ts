@@ -145,10 +145,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	};
 }
 
-/**
- * Returns the smallest quota among this server and the other live servers, whose gossip role is `consul`. Servers
- * running 0.2.0 or older do not announce a quota.
- */
+/** Returns the smallest quota among this server and the other live servers, whose gossip role is `consul`. */
 export function smallestQuota(
 	members: readonly Pick<AgentMemberRecord, "tags" | "status">[],
 	ownQuotaBytes: number,

@@ -10,7 +10,6 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
 		id,
 		version: "1.14.4",
 		engine: "raft",
-		knowsNewCommands: true,
 		dataFormat: 4,
 		bootstrap: false,
 		voter: true,
@@ -24,8 +23,8 @@ const givenUpId = "99";
 const stoppedAddress = "10.0.0.98:8300";
 
 /**
- * Sets up admission for a cluster of 10.0.0.1 and 10.0.0.2, with the IDs 1 and 2. Servers without an entry in `ids` run
- * a version that returns only addresses.
+ * Sets up admission for a cluster of 10.0.0.1 and 10.0.0.2, with the IDs 1 and 2. Unless `ids` says otherwise, a
+ * server's ID is the last number of its address.
  */
 function setUp(
 	peers: Readonly<Record<string, readonly string[]>>,
@@ -39,7 +38,8 @@ function setUp(
 
 	const parts = {
 		clusterServers: () => ["1", "2"].map((id) => ({ id, address: `10.0.0.${id}:8300`, voter: true })),
-		fetchPeerIds: async (address: string) => ids[address],
+		fetchPeerIds: async (address: string) =>
+			ids[address] ?? (peers[address] ?? []).map((peer) => /(\d+):/.exec(peer)?.[1] ?? ""),
 		fetchProgress: async (address: string) => {
 			if (address === stoppedAddress) throw new Error("this server's log has stopped");
 			return { term: 2, appliedIndex };
@@ -102,7 +102,7 @@ describe("whom a cluster takes in", () => {
 	});
 
 	it("not a new server with a cluster of its own at the address of one of ours", async () => {
-		const { checkCandidates, mayJoin } = setUp({ "10.0.0.2:8300": ["10.0.0.2:8300"] });
+		const { checkCandidates, mayJoin } = setUp({ "10.0.0.2:8300": ["10.0.0.2:8300"] }, { "10.0.0.2:8300": ["7"] });
 		const setUpAnew = member("7", { address: "10.0.0.2:8300" });
 		await checkCandidates([setUpAnew]);
 		expect(mayJoin(setUpAnew)).toBe(false);

@@ -42,10 +42,10 @@ export function createAdmission(parts: {
 	 * Fails if it does not reply.
 	 */
 	readonly fetchPeers: (address: string) => Promise<readonly string[]>;
-	/** Returns the IDs of those Raft servers, or undefined if the server at this address is too old to report them. */
-	readonly fetchPeerIds: (address: string) => Promise<readonly string[] | undefined>;
-	/** Returns the progress of the server at this address, or undefined if it is too old to report it. */
-	readonly fetchProgress: (address: string) => Promise<LogProgress | undefined>;
+	/** Returns the IDs of those Raft servers. */
+	readonly fetchPeerIds: (address: string) => Promise<readonly string[]>;
+	/** Returns the progress of the server at this address. */
+	readonly fetchProgress: (address: string) => Promise<LogProgress>;
 	/** Returns the index of the last entry in the cluster's log. */
 	readonly lastIndex: () => number;
 	/** Returns whether the cluster was recovered without the server that has this ID and term. */
@@ -97,9 +97,9 @@ export function createAdmission(parts: {
 	async function findLogConflict({ id, address }: Peer): Promise<string | undefined> {
 		const peers = await fetchPeers(address);
 		const hasEmptyLog = peers.length === 0;
-		const isForeign = !hasEmptyLog && !(await isFromThisCluster(address, peers));
+		const isForeign = !hasEmptyLog && !(await isFromThisCluster(address));
 		// This call comes last, because it fails if the server's log has stopped. Such a server reports no peers.
-		const { term = 0, appliedIndex = 0 } = (await fetchProgress(address)) ?? {};
+		const { term, appliedIndex } = await fetchProgress(address);
 
 		if (hasEmptyLog) return undefined;
 		if (!isForeign && hasGivenUp(id, term))
@@ -118,13 +118,9 @@ export function createAdmission(parts: {
 	 * of our servers. Servers are compared by ID, because a server with an empty data directory may have started another
 	 * cluster at an address that is also in our configuration.
 	 */
-	async function isFromThisCluster(address: string, peers: readonly string[]): Promise<boolean> {
+	async function isFromThisCluster(address: string): Promise<boolean> {
 		const ids = await fetchPeerIds(address);
-		if (ids !== undefined) return clusterServers().some(({ id }) => ids.includes(id));
-
-		// Older servers report only addresses. Ignore the candidate's own address: if its machine was reinstalled, our
-		// configuration still has that address, although the log is not ours.
-		return clusterServers().some((server) => server.address !== address && peers.includes(server.address));
+		return clusterServers().some(({ id }) => ids.includes(id));
 	}
 
 	function logRejection(id: string, name: string, why: string): void {

@@ -7,7 +7,7 @@ import type { ServerMember } from "./server-member.ts";
 function member(id: string, change: Partial<ServerMember> = {}): [string, ServerMember] {
 	const address = `10.0.0.${id}:8300`;
 	const defaults = { name: `s${id}`, address, status: "alive", expect: 3, bootstrap: false, voter: true } as const;
-	return [id, { id, version: "1.14.4", engine: "raft", knowsNewCommands: true, dataFormat: 4, ...defaults, ...change }];
+	return [id, { id, version: "1.14.4", engine: "raft", dataFormat: 4, ...defaults, ...change }];
 }
 
 const server = (id: string, voter = true) => ({ id, address: `10.0.0.${id}:8300`, voter });

@@ -5,7 +5,7 @@ import { bootstrapUnlessClusterExists } from "./bootstrap-alone.ts";
 import type { ServerMember } from "./server-member.ts";
 
 function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
-	const common = { version: "1.14.4", engine: "raft", knowsNewCommands: true, dataFormat: 4, status: "alive" } as const;
+	const common = { version: "1.14.4", engine: "raft", dataFormat: 4, status: "alive" } as const;
 	return { ...common, id, name: `s${id}`, address: `s${id}:8300`, expect: 0, bootstrap: false, voter: true, ...change };
 }
 

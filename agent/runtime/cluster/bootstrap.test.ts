@@ -11,7 +11,6 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
 		id,
 		version: "1.14.4",
 		engine: "raft",
-		knowsNewCommands: true,
 		dataFormat: 4,
 		bootstrap: false,
 		voter: true,

@@ -355,20 +355,16 @@ function createServerQueries({ config, network, clock }: Dependencies) {
 		return (await callServer({ network, clock }, address, request)) ?? [];
 	}
 
-	/**
-	 * Returns the IDs of the Raft servers known to the server at this address, or undefined if it is too old to report
-	 * them.
-	 */
-	async function fetchPeerIds(address: string): Promise<readonly string[] | undefined> {
+	/** Returns the IDs of the Raft servers known to the server at this address. */
+	async function fetchPeerIds(address: string): Promise<readonly string[]> {
 		const request = { method: methods.raftServers, timeoutMs: peersTimeoutMs };
-		return ifSupported(callServer({ network, clock }, address, request).then((ids) => ids ?? []));
+		return (await callServer({ network, clock }, address, request)) ?? [];
 	}
 
-	/** Returns the progress of the server at this address, or undefined if it is too old to report it. */
-	async function fetchProgress(address: string): Promise<LogProgress | undefined> {
+	async function fetchProgress(address: string): Promise<LogProgress> {
 		const request = { method: methods.raftStats, timeoutMs: peersTimeoutMs };
-		const stats = await ifSupported(callServer({ network, clock }, address, request));
-		return stats === undefined ? undefined : { term: stats.LastTerm, appliedIndex: stats.LastIndex };
+		const { LastTerm, LastIndex } = await callServer({ network, clock }, address, request);
+		return { term: LastTerm, appliedIndex: LastIndex };
 	}
 
 	return { fetchPeers, fetchPeerIds, fetchProgress };

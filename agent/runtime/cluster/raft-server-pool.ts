@@ -90,10 +90,6 @@ export function createRaftServerPool(parts: {
 
 	return {
 		servers,
-		knowNewCommands: () => {
-			const membersById = members();
-			return log.cluster().configuration.servers.every(({ id }) => membersById.get(id)?.knowsNewCommands === true);
-		},
 		dataFormat: () => {
 			const membersById = members();
 			return Math.min(...log.cluster().configuration.servers.map(({ id }) => membersById.get(id)?.dataFormat ?? 0));

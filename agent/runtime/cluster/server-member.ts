@@ -28,12 +28,7 @@ export interface ServerMember {
 	 * engines do not share their state.
 	 */
 	readonly engine: "raft" | "etcd" | "consul";
-	/**
-	 * Whether it supports the log commands that the earliest disco servers lacked, such as those for ACLs. Servers that
-	 * do include the disco version in their `build` tag (`CONSUL_VERSION:DISCO_VERSION:disco`).
-	 */
-	readonly knowsNewCommands: boolean;
-	/** The newest data format that it supports. */
+	/** The newest data format that it supports; 0 for Consul and for a development agent. */
 	readonly dataFormat: number;
 }
 
@@ -72,9 +67,7 @@ export function parseServerMember(
 		voter: tags["nonvoter"] === undefined && tags["read_replica"] === undefined,
 		version,
 		engine: isDisco ? discoEngine : "consul",
-		knowsNewCommands: /^[^:]+:\d[^:]*:disco$/.test(tags["build"] ?? ""),
-		// Servers with formats 1 to 3 do not announce their format, so assume 3.
-		dataFormat: parseInteger(tags["disco_data"]) ?? 3,
+		dataFormat: parseInteger(tags["disco_data"]) ?? 0,
 		datacenter,
 	};
 }

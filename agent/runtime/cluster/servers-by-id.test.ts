@@ -6,7 +6,7 @@ import { reportCopiedServers, serversById } from "./servers-by-id.ts";
 
 function server(name: string, id: string, status: ServerMember["status"] = "alive"): ServerMember {
 	const address = `${name}:8300`;
-	const common = { version: "1.14.4", engine: "raft", knowsNewCommands: true, dataFormat: 4 } as const;
+	const common = { version: "1.14.4", engine: "raft", dataFormat: 4 } as const;
 	return { ...common, id, name, address, status, expect: 0, bootstrap: false, voter: true };
 }
 

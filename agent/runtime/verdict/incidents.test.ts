@@ -220,7 +220,7 @@ describe("in a cluster", () => {
 		["has got a response from the same instances", { ...ok, ServedAt: at(60) }, "route-down"],
 		["served visitors before the failure", { ...own, ServedAt: at(-60) }, "route-down"],
 		["has served visitors since", { ...own, ServedAt: at(60) }, "route-degraded"],
-		["is of 0.5.0 and serves visitors", { ...own, Traffic: busy }, "route-degraded"],
+		["is serving visitors", { ...own, Traffic: busy }, "route-degraded"],
 	])("a route fails at m2, and m1 %s", (_, other, code) => {
 		const { run, problems } = leader();
 		run(5, [balancer("m1", other), balancer("m2", down)]);
@@ -232,7 +232,7 @@ describe("in a cluster", () => {
 		expect(route).toMatchObject({ State: "down", Problems: ["GET / returns 500 (at m1)", "9 of 9 fail (at m2)"] });
 	});
 
-	it("an expired certificate at a balancer of 0.5.0 is a failure", () => {
+	it("an expired certificate that its balancer has not noticed yet is a failure", () => {
 		const { run, problems } = leader();
 		const Certificate = { Source: "acme", NotAfter: at(-5) } as const;
 		run(5, [balancer("m1", { ...ok, State: "degraded", Cause: "certificate", Problems: ["expired"], Certificate })]);

@@ -116,14 +116,11 @@ function explainUnconfirmed(
  * Returns whether the route works again. If instances were ejected, all of them that still exist must mostly succeed.
  * Otherwise a visitor must have been served since `afterMs`.
  */
-function hasRecovered({ ServedAt, Traffic, Instances }: MergedRoute, { Ejected }: Incident, afterMs: number): boolean {
+function hasRecovered({ ServedAt, Instances }: MergedRoute, { Ejected }: Incident, afterMs: number): boolean {
 	const ejectedInstances = Instances.filter((instance) => Ejected.includes(shortInstanceName(instance)));
 	if (Ejected.length > 0) return ejectedInstances.every((instance) => mostlySucceeds(instance.Traffic));
 
-	if (ServedAt !== undefined) return Date.parse(ServedAt) > afterMs;
-
-	// Balancers up to 0.5.0 do not report `ServedAt`, so decide from their request counts.
-	return mostlySucceeds({ ...Traffic, Requests: Traffic.Requests - (Traffic.ClientErrors ?? 0) });
+	return ServedAt !== undefined && Date.parse(ServedAt) > afterMs;
 }
 
 /** Returns whether more than half of the completed requests succeeded. */

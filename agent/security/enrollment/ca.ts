@@ -2,14 +2,7 @@ import type { Clock, Random } from "../../../lib/env/index.ts";
 import { uuid } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type Ca, createCa, type Subject, signCertificate } from "../../../lib/x509/index.ts";
-import {
-	type CaEndpoints,
-	type CaRoots,
-	type Server,
-	type ServerPool,
-	signingKeyId,
-	type WriteOptions,
-} from "../../endpoints/index.ts";
+import { type CaEndpoints, type CaRoots, type Server, signingKeyId, type WriteOptions } from "../../endpoints/index.ts";
 import type { CaRecord, EnrollmentRecord } from "../../state/index.ts";
 import { caId, unsealSigner } from "../identity/index.ts";
 import { rejectServerNames } from "./agent-names.ts";
@@ -45,12 +38,11 @@ export function caEndpoints(
 		readonly datacenter: string;
 		/** The DNS domain. Server certificates are recognized by their names in this domain. */
 		readonly domain: string;
-		readonly pool: ServerPool | undefined;
 		/** Returns the enrollment settings if the cluster was created by `disco cluster init`. */
 		readonly enrollment: () => EnrollmentSettings | undefined;
 	},
 ): CaEndpoints {
-	const { clock, random, datacenter, domain, pool, enrollment } = deps;
+	const { clock, random, datacenter, domain, enrollment } = deps;
 	const { store } = server;
 
 	/**
@@ -59,14 +51,6 @@ export function caEndpoints(
 	async function ensureCa(options: WriteOptions): Promise<CaRecord> {
 		const existing = store.authority().value;
 		if (existing !== undefined) return existing;
-
-		if (pool?.knowNewCommands?.() === false) {
-			throw new DiscoError(
-				"SERVERS_OUTDATED",
-				"the CA requires a newer version of disco on all servers; upgrade them first",
-				{ retryable: true },
-			);
-		}
 
 		const trustDomain = `${uuid(random)}.consul`;
 		const subject = { commonName: `disco CA ${trustDomain.slice(0, 8)}`, uris: [`spiffe://${trustDomain}`] };

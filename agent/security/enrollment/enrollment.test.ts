@@ -124,7 +124,7 @@ it("withholds both if the join token says so, also from an agent that asks again
 	await expect(apply({ kind: "server", noBalancer: true })).rejects.toThrow("only for clients");
 });
 
-it("gives a rotated routes key only to agents with a balancer, and refuses a rotation that an agent could not follow", async () => {
+it("gives a rotated routes key only to agents with a balancer", async () => {
 	const key = Buffer.alloc(32, 7).toString("base64");
 	const { members, apply } = await startCluster({}, 1, new FakeClock(), key);
 	const applicants = [await apply({}), await apply({ noBalancer: true }, { nodeId: id(3), node: "n3" })];
@@ -136,9 +136,6 @@ it("gives a rotated routes key only to agents with a balancer, and refuses a rot
 	await members.replaceRoutesKey(key, write);
 	const renewed = await Promise.all(renewals.map((each) => members.admit(each, write)));
 	expect(renewed.map(({ routesKey }) => routesKey)).toEqual([key, undefined]);
-
-	await members.follow({ nodeId: id(2), node: "n2", trusts: [], signerId: "", publicKey: "" }, read);
-	await expect(members.replaceRoutesKey(key, write)).rejects.toThrow('"n2" cannot fetch a new key');
 });
 
 it("gives servers the CA key, and a name that only servers have", async () => {

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Server } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentRecord } from "../../state/index.ts";
-import { routesKeyCapability, routesKeyId, sealFor } from "../identity/index.ts";
+import { routesKeyId, sealFor } from "../identity/index.ts";
 import type { Followers } from "./follow.ts";
 import { collectServerPublicKeys, updateEnrollment } from "./rotation.ts";
 import { isToolToken } from "./tool-tokens.ts";
@@ -20,17 +20,7 @@ export async function replaceRoutesKey(
 	if (!/^[A-Za-z\d+/]{43}=$/.test(key)) throw rotationRefusedError("the key must be 32 bytes in base64");
 
 	const admissions = server.store.enrollment.admissions();
-	const followersById = followers.all();
-	// An agent that runs an older version of disco cannot fetch the new key, so its balancer would stop working.
-	const outdated = admissions.find(
-		(each) =>
-			followersById.get(each.nodeId)?.report.trusts.includes(routesKeyCapability) === false &&
-			runsBalancer(each, server),
-	);
-	if (outdated !== undefined)
-		throw rotationRefusedError(`"${outdated.node}" cannot fetch a new key; upgrade disco on all machines first`);
-
-	const publicKeys = Object.entries(collectServerPublicKeys(admissions, followersById, /* isUrgent */ false));
+	const publicKeys = Object.entries(collectServerPublicKeys(admissions, followers.all(), /* isUrgent */ false));
 	const sealed = Object.fromEntries(publicKeys.map(([nodeId, publicKey]) => [nodeId, sealFor(publicKey, key)]));
 
 	const isStored = await updateEnrollment(server, record, { routesKey: { id: routesKeyId(key), sealed } });

@@ -3,8 +3,8 @@ import { unsealWithPrivateKey } from "./seal.ts";
 import type { SignerAccess } from "./signer.ts";
 
 /**
- * An agent adds this marker to `FollowReport.trusts` to announce that it can fetch a new routes key (the balancers'
- * secret). It is not a separate field because servers up to 0.4.0 reject unknown fields.
+ * An agent adds this marker to `FollowReport.trusts`. A leader of the last release refuses to replace the routes key
+ * (the balancers' secret) without it.
  */
 export const routesKeyCapability = "routes-key";
 

@@ -53,15 +53,15 @@ it("sends the key by gossip if the cluster cannot hand it out in another way", a
 	expect(keys).toEqual(exposed);
 });
 
-it("names the members whose versions cannot fetch a key, also in other datacenters", async () => {
+it("names the members that cannot fetch a key, also in other datacenters", async () => {
 	const members = [
 		present,
 		member("b", "1.14.4:dae670fe"),
-		member("c", "1.14.4:disco"),
-		member("off", "1.14.4:disco", 4),
+		member("c", "1.14.4:dae670fe"),
+		member("off", "1.14.4:dae670fe", 4),
 	];
 	const agents = async (options?: object) => (options === undefined ? [] : [{ Node: "far", ID: "far", Consul: true }]);
-	expect((await runReplacement({ members, agents })).result).toMatch(/run Consul or disco 0.1.0: b, c, far\.$/);
+	expect((await runReplacement({ members, agents })).result).toMatch(/run Consul: b, c, far\.$/);
 });
 
 it("ignores the version that a removed agent claims", async () => {

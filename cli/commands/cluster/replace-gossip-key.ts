@@ -17,18 +17,13 @@ const attemptsMax = 6;
 const pauseMs = 1_000;
 const namesMax = 5;
 const aliveStatus = 1;
-/**
- * Matches the `build` tag of agents that can fetch a key from a server, which is possible since disco 0.2.0. Only these
- * agents include disco's own version in the tag.
- */
-const keyFetchingBuildPattern = /^[^:]+:\d[^:]*:disco$/;
 
 /**
  * Installs a new key on every agent, makes it the primary key, and removes the others. Fails before any step that would
  * cut an agent off.
  *
  * Normally the agents fetch the key from a server, so that a removed agent that is still running cannot read it. The
- * key is sent by gossip only if `byGossip` is set, or if the cluster or a member's version does not support fetching.
+ * key is sent by gossip only if `byGossip` is set, or if the cluster or a member does not support fetching.
  * An error never causes this fallback.
  *
  * Returns a notice for the user if the key was sent by gossip, and otherwise undefined.
@@ -63,15 +58,15 @@ export async function replaceGossipKey(client: Client, { byGossip = false } = {}
 async function findReasonToUseGossip({ agent, catalog, membership }: Client): Promise<string | undefined> {
 	const { Config: config } = await agent.self();
 	const members = [...(await agent.members()), ...(config.Server ? await agent.members({ wan: true }) : [])];
-	const olderMembers = members.filter(
-		({ Status, Tags }) => Status === aliveStatus && !keyFetchingBuildPattern.test(Tags["build"] ?? ""),
+	const consulMembers = members.filter(
+		({ Status, Tags }) => Status === aliveStatus && !Tags["build"]?.endsWith(":disco"),
 	);
 
 	const localAgents = await membership.agents().catch((error: unknown) => {
 		if (isHttpStatus(error, 404)) return undefined;
-		// Older servers do not support this request, so an error is expected if there is one. Servers have the role
-		// "consul".
-		if (olderMembers.some(({ Tags }) => Tags["role"] === "consul")) return [];
+		// Consul's servers do not support this request, so an error is expected if there is one. All servers have the
+		// role "consul".
+		if (consulMembers.some(({ Tags }) => Tags["role"] === "consul")) return [];
 		throw error;
 	});
 	if (localAgents === undefined) return "this cluster was not created with disco cluster init";
@@ -84,15 +79,15 @@ async function findReasonToUseGossip({ agent, catalog, membership }: Client): Pr
 	);
 	const remoteAgents = agentLists.flat();
 
-	// Ignore removed agents. Otherwise, one could claim an old version in order to receive the key by gossip.
+	// Ignore removed agents. Otherwise, one could claim to be Consul in order to receive the key by gossip.
 	const removedIds = new Set([...localAgents, ...remoteAgents].filter(({ Removed }) => Removed).map(({ ID }) => ID));
-	const outdatedNames = [
-		...olderMembers.filter(({ Tags }) => !removedIds.has(Tags["id"] ?? "")).map(({ Name }) => Name),
+	const consulNames = [
+		...consulMembers.filter(({ Tags }) => !removedIds.has(Tags["id"] ?? "")).map(({ Name }) => Name),
 		...remoteAgents.filter(({ Consul, Removed }) => Consul && !Removed).map(({ Node }) => Node),
 	];
-	if (outdatedNames.length === 0) return undefined;
+	if (consulNames.length === 0) return undefined;
 
-	return `these agents run Consul or disco 0.1.0: ${listWithMore(outdatedNames, namesMax)}`;
+	return `these agents run Consul: ${listWithMore(consulNames, namesMax)}`;
 }
 
 /**

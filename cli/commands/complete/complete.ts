@@ -11,19 +11,11 @@ const readOptions = { timeoutMs: 500, consistency: "stale" } as const;
  * Creates the hidden `complete` command, which prints the completions of the last word, one per line. The zsh and fish
  * scripts run it as `complete -names -- WORDS`, and the bash script as `complete -bash` with the line in the
  * environment.
- *
- * A call without either option may come from the bash script of disco 0.2.0, which evaluates the output as shell code.
- * In that case, the names of services and keys are omitted, because other people choose them.
  */
 export function createCompleteCommand(commands: Readonly<Record<string, CommandEntry>>): Command {
 	const complete = async ([mode, ...rest]: readonly string[], io: CommandIo) => {
 		if (mode === "-names") return findCompletions(rest.slice(1), commands, createNameLookup(io));
-
-		if (mode !== "-bash") {
-			const words = mode === "--" ? rest : [mode ?? "", ...rest];
-			const noNames = async () => [];
-			return findCompletions(words, commands, noNames);
-		}
+		if (mode !== "-bash") return [];
 
 		const { DISCO_LINE: line = "", DISCO_WORD: word = "" } = io.env;
 		const completions = await findCompletions(splitLine(line).words.slice(1), commands, createNameLookup(io));

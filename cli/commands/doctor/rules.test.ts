@@ -412,7 +412,6 @@ it("says that everything is healthy only if everything is known", () => {
 it.each([
 	["has no command", ",0", "on n1; disco does not copy backups off that machine"],
 	["has a command", ",1", "on n1"],
-	["does not report whether it has a command", "", "on n1"],
 ])("prints the backup of a server that %s, without a warning", (_, ending, place) => {
 	const text = renderReport(announced({ disco_backup: `3600,${nowMs / 1000 - 300},${ending}` }));
 	expect(text).toMatch(/^OK /);

@@ -150,9 +150,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 	}
 
 	return [
-		...log.Silent.map(
-			(node) => `the balancer on ${node} did not respond, ${consequence} there; versions up to 0.3.0 ignore bans`,
-		),
+		...log.Silent.map((node) => `the balancer on ${node} did not respond, ${consequence} there`),
 		...log.Balancers.filter(({ Bans }) => !Bans).map(
 			({ Node }) => `the balancer on ${Node} ignores bans, because it runs nginx or an older template`,
 		),

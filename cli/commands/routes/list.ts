@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { balancerCodes, type Problem } from "../../../lib/api/index.ts";
-import { certificateText, findBalancers, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
+import { certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
 import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
@@ -88,27 +88,17 @@ interface RoutesState {
 }
 
 async function readRoutes(client: Client): Promise<RoutesState> {
-	try {
-		const {
-			Routes: routes = [],
-			Balancers: balancers = [],
-			Problems: allProblems,
-		} = await readVerdict(client, { routes: true });
-		// Report only the problems that affect the list of routes: those of the balancers, a missing leader (then only the
-		// queried agent's balancers are known), and a limited token if it may be the reason for an empty list.
-		const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
-		return { routes, balancers, problems: allProblems.filter(({ Code }) => codes.includes(Code)).map(formatProblem) };
-	} catch (error) {
-		if (!isHttpStatus(error, 404)) throw error;
-	}
+	const verdict = await readVerdict(client, { routes: true }).catch((error: unknown) => {
+		// Consul has no status, and no balancer reports to it.
+		if (isHttpStatus(error, 404)) return undefined;
+		throw error;
+	});
+	const { Routes: routes = [], Balancers: balancers = [], Problems: allProblems = [] } = verdict ?? {};
 
-	// The agent returned 404: versions up to 0.3.0 do not have the verdict endpoint, so read the balancers' reports
-	// directly.
-	const balancers = findBalancers(await client.consumers.tools());
-	const problems = balancers
-		.filter(({ Ready }) => !Ready)
-		.map(({ Host, Summary }) => formatProblem({ Text: `the balancer on ${Host} is not ready: ${Summary}` }));
-	return { routes: mergeRoutes(balancers), balancers, problems };
+	// Report only the problems that affect the list of routes: those of the balancers, a missing leader (then only the
+	// queried agent's balancers are known), and a limited token if it may be the reason for an empty list.
+	const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
+	return { routes, balancers, problems: allProblems.filter(({ Code }) => codes.includes(Code)).map(formatProblem) };
 }
 
 /**

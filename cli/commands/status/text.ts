@@ -187,7 +187,7 @@ function formatBackup({ MakesBackups, Backup: newest }: VerdictOverview): string
 	if (newest === null) return MakesBackups ? "none yet" : "";
 
 	const text = `${describeDuration(1_000 * newest.AgeSeconds)} old, on ${newest.Node}`;
-	return newest.HasCommand === false ? `${text}; disco does not copy backups off that machine` : text;
+	return newest.HasCommand ? text : `${text}; disco does not copy backups off that machine`;
 }
 
 function formatEtcd({

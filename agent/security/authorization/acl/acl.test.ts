@@ -33,16 +33,6 @@ describe("the first leader", () => {
 			expect(findInitial() === undefined).toBe(isOnce);
 		},
 	);
-
-	it("waits until all servers know the commands", async () => {
-		let isUpgraded = false;
-		const { acl, clock } = await startAclServer({}, { knowNewCommands: () => isUpgraded });
-		await expect(acl.setPolicy(policy("a"), write)).rejects.toMatchObject({ code: "SERVERS_OUTDATED" });
-		expect((await acl.policies(read)).value).toEqual([]);
-		isUpgraded = true;
-		await clock.advanceAsync(5_000);
-		expect((await acl.policies(read)).value).toHaveLength(2);
-	});
 });
 
 describe("bootstrap", () => {

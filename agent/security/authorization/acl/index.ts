@@ -1,7 +1,6 @@
 import type { Activity, Clock, Random } from "../../../../lib/env/index.ts";
-import { DiscoError } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
-import type { AclEndpoints, AclReplicationStatus, Leadership, Server, ServerPool } from "../../../endpoints/index.ts";
+import type { AclEndpoints, AclReplicationStatus, Leadership, Server } from "../../../endpoints/index.ts";
 import { bootstrapEndpoint } from "./bootstrap.ts";
 import type { AclContext, AclSettings } from "./context.ts";
 import { runLeaderDuties } from "./leader-duties.ts";
@@ -43,19 +42,14 @@ export function aclEndpoints(
 		readonly random: Random;
 		readonly logger: Logger;
 		readonly leadership: Leadership | undefined;
-		readonly pool: ServerPool | undefined;
 	},
 ): AclEndpoints {
-	const { pool, leadership, clock } = deps;
+	const { leadership, clock } = deps;
 	const context: AclContext = {
 		...deps,
 		server,
 		tables: () => server.store.acl,
 		async change(options, ...changes) {
-			if (pool?.knowNewCommands?.() === false) {
-				const text = "ACLs require a newer version of disco on all servers; upgrade them first";
-				throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
-			}
 			return server.write(options, { kind: "acl", changes });
 		},
 	};

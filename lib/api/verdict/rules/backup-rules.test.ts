@@ -13,6 +13,7 @@ const saved = (hoursAgo: number | undefined, failed: BackupState["failed"] = "")
 		intervalMs: hourMs,
 		newestMs: hoursAgo === undefined ? 0 : nowMs - hoursAgo * hourMs,
 		failed,
+		hasCommand: false,
 	}),
 });
 const pool = (...members: AgentMember[]) => ({ node: "s1", leader: "s1:8300", members });
@@ -40,13 +41,12 @@ it("shows the age and the place of the newest backup", () => {
 it.each([
 	["has no command", ",0", false],
 	["has a command", ",1", true],
-	["runs 0.6.0", "", undefined],
 	["reports an additional field", ",0,new", false],
-	["reports an unknown value", ",01", undefined],
+	["reports an unknown value", ",01", false],
 ])("reports, without a warning, that the server with the newest backup %s", (_, ending, hasCommand) => {
 	const members = [
-		member("s1", { [backupTag]: `${saved(1)[backupTag]},1` }),
-		member("s2", { [backupTag]: `${saved(0.5)[backupTag]}${ending}` }),
+		member("s1", { [backupTag]: `${saved(1)[backupTag]?.slice(0, -2)},1` }),
+		member("s2", { [backupTag]: `${saved(0.5)[backupTag]?.slice(0, -2)}${ending}` }),
 	];
 
 	const { Backup: newest } = buildBackupOverview(pool(...members), nowMs);
@@ -54,7 +54,7 @@ it.each([
 	expect(found(...members)).toEqual([]);
 });
 
-it("appends the command's field to the tag that 0.6.0 reads", () => {
+it("ends the tag with the command's field", () => {
 	const state = { intervalMs: hourMs, newestMs: 5_000, failed: "command" } as const;
 	expect(backupTagOf({ ...state, hasCommand: true })).toBe("3600,5,command,1");
 	expect(backupTagOf({ ...state, failed: "", hasCommand: false })).toBe("3600,5,,0");

@@ -65,7 +65,7 @@ export function buildBackupOverview(facts: PoolFacts, nowMs: number): Pick<Verdi
 			Node: newest.name,
 			Time: new Date(newest.newestMs).toISOString(),
 			AgeSeconds: ageSeconds,
-			...(newest.hasCommand !== undefined && { HasCommand: newest.hasCommand }),
+			HasCommand: newest.hasCommand,
 		},
 	};
 }

@@ -87,7 +87,7 @@ function formatProjectSuffix({ Project = "-" }: MergedRoute): string {
 function findRouteCertificateProblems({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Finding[] {
 	if (Certificate === undefined || State === "down" || State === "refused") return [];
 
-	// Balancers up to 0.5.0 report a route with an expired certificate as merely degraded, so expiry is checked here too.
+	// The certificate may have expired since the balancer last reported.
 	const notAfterMs = Date.parse(Certificate.NotAfter);
 	const isExpired = notAfterMs <= nowMs;
 	const isFile = Certificate.Source === "file";

@@ -25,13 +25,7 @@ export function upgradeAdvice(id: string, members: readonly MemberFact[]): strin
 	return `install ${readBuildVersion(newest.Tags)} on the server and start it with its data directory. The older version may be unable to read data written by newer versions; check the server's log to confirm this`;
 }
 
-/**
- * Returns the newest data format that a server supports (docs/internals/raft.md). Servers announce it only from format
- * 4 on, so older ones are recognized by their version: those that identify themselves as disco support format 3, and
- * version 0.1.0, which does not, supports format 1.
- */
+/** Returns the newest data format that a server supports (docs/internals/raft.md), or 0 for Consul. */
 function readDataFormat(tags: Readonly<Record<string, string>>): number {
-	const announced = Number(tags["disco_data"]);
-	if (announced > 0) return announced;
-	return readBuildVersion(tags).startsWith("disco ") ? 3 : 1;
+	return Number(tags["disco_data"] ?? 0);
 }
