@@ -10,7 +10,7 @@
 #   from conda-forge  Vault, Nomad, Traefik, Gitea, oauth2-proxy, nginx-newest and Compose 2.40 (needs micromamba)
 #   debian            a clean Debian with systemd, in which the Debian package is tested
 #   images            the files of the base images, with the Node of the packages, which is also node-shipped
-#   disco-0.2.0.deb   the released package, from which that test upgrades
+#   released.deb      the package of the last release, from which that test upgrades
 #
 # `npm run tools -- release` also installs the programs that only the release suite needs: HAProxy 3.4, Patroni, ntfy,
 # the newest etcd as etcd-newest, QEMU, SeaweedFS, rclone and grpcurl. `npm run tools -- bench` adds those of the
@@ -343,15 +343,18 @@ create_debian() {
 
 # Builds the Debian package of the last release from the git history, for the test of upgrades.
 build_released_package() {
-	local package=$tools/disco-0.2.0.deb commit=cc4d7c82 root folder
+	local root commit package folder
+	root=$(cd "$(dirname "$0")/.." && pwd)
+	commit=$(node -p 'Object.values(require(process.argv[1])).at(-1)' "$root/test/support/releases.json")
+	package=$tools/disco-$commit.deb
+	ln -sfn "disco-$commit.deb" "$tools/released.deb"
 	[ -e "$package" ] && return 0
 
-	say "building the Debian package of 0.2.0"
-	root=$(cd "$(dirname "$0")/.." && pwd)
+	say "building the Debian package of the last release"
 	folder=$(mktemp -d)
 	# Until the next release, the present package has the same version, and apt would not upgrade.
 	(
-		cd "$folder" && git -C "$root" archive $commit | tar -x && ln -s "$root/node_modules" . &&
+		cd "$folder" && git -C "$root" archive "$commit" | tar -x && ln -s "$root/node_modules" . &&
 			DISCO_PACKAGE_COMPRESSION=none node scripts/package/package.mjs "$(node -p process.arch)" &&
 			dpkg-deb -R packages/*.deb unpacked && sed -i 's/^Version: .*/&~released/' unpacked/DEBIAN/control &&
 			dpkg-deb --root-owner-group -Znone --build unpacked released.deb && mv released.deb "$package"
@@ -502,7 +505,7 @@ version nomad nomad version
 version gitea gitea --version
 version oauth2-proxy oauth2-proxy --version
 version traefik traefik version
-[ -e "$tools/disco-0.2.0.deb" ] || missing+=("the released package")
+[ -e "$tools/released.deb" ] || missing+=("the released package")
 [ -e "$tools/debian/complete" ] || missing+=("a clean Debian")
 [ -e "$tools/images/complete" ] || missing+=("the base images")
 version node-shipped node-shipped --version

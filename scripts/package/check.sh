@@ -10,7 +10,7 @@ trap 'rm -rf "$work"' EXIT
 
 DISCO_BUILT=1 node scripts/package/package.mjs "$(node -p process.arch)"
 cp "packages/disco_$(node -p 'require("./package.json").version')_$(dpkg --print-architecture).deb" "$work/new.deb"
-cp "$tools/disco-0.2.0.deb" "$work/old.deb"
+cp "$tools/released.deb" "$work/old.deb"
 cp scripts/check.sh scripts/package/debian-test.sh "$work/"
 
 bash scripts/package/in-debian.sh "$tools/debian" "$work/debian-test.sh"

@@ -6,6 +6,9 @@ import releases from "../support/releases.json" with { type: "json" };
 /** The commit of each release. */
 export { releases };
 
+/** The release from which a rolling upgrade works. */
+export const lastRelease = Object.keys(releases).at(-1) as keyof typeof releases;
+
 /** The builds depend on the installed packages, so `npm ci` removes them. */
 const cache = resolve("node_modules/.cache/former-builds");
 
@@ -39,6 +42,6 @@ async function previousCheckout(commit: string): Promise<string> {
 }
 
 /** Returns the path of `disco.js` in the build of a commit. */
-export async function previousBuild(commit = releases["0.1.0"]): Promise<string> {
+export async function previousBuild(commit = releases[lastRelease]): Promise<string> {
 	return join(await previousCheckout(commit), "dist/disco.js");
 }

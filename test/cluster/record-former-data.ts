@@ -1,5 +1,5 @@
 /**
- * Records the data directories of a cluster that runs the previous build, and its servers' responses:
+ * Records the data directories of a cluster that runs the first release, and its servers' responses:
  *
  *   node --import tsx test/cluster/record-former-data.ts
  */
@@ -9,13 +9,13 @@ import { temporaryDir } from "../agent/support.ts";
 import { succeed } from "../support/programs.ts";
 import { startCluster } from "./cluster.ts";
 import { fillCluster, previousAnswers, previousArchive, previousPrefix, readStoredState } from "./former-data.ts";
-import { previousBuild } from "./previous-build.ts";
+import { previousBuild, releases } from "./previous-build.ts";
 
 const dir = temporaryDir();
 const [data, kept] = [join(dir, "data"), join(dir, "kept")];
 mkdirSync(data);
 const cluster = await startCluster(previousPrefix, {
-	build: await previousBuild(),
+	build: await previousBuild(releases["0.1.0"]),
 	dir: data,
 	args: ["-hcl", "raft_snapshot_threshold = 40 raft_trailing_logs = 10"],
 });

@@ -27,40 +27,28 @@ for (const [version, commit] of Object.entries(releases))
 		expect(await server.client.kv.put("after", "the upgrade")).toBe(true);
 	});
 
-it("a cluster of 0.1.0 gets its first tokens only when every server can store them", async () => {
-	const build = await previousBuild();
-	const secret = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
-	const tokens = `tokens { initial_management = "${secret}" agent = "${secret}" }`;
-
-	// The previous build accepts this configuration but ignores it.
-	const args = ["-hcl", `acl { enabled = true default_policy = "allow" ${tokens} }`];
-	const other = await startCluster(newNetwork(), { build, args });
-
-	const statusAt = async ({ host }: ClusterAgent) => {
-		const headers = { "X-Consul-Token": secret };
-		return (await fetch(`http://${host}:8500/v1/acl/token/self`, { headers })).status;
-	};
+it("a server that skips a release stops with the reason, and can go back", async () => {
+	const build = await previousBuild(releases["0.8.0"]);
+	const cluster = await startCluster(newNetwork(), { build });
 
 	try {
-		const [last, ...others] = other.servers as [ClusterAgent, ...ClusterAgent[]];
-		for (const server of others) {
-			await server.end("SIGTERM");
-			server.build = program;
-			server.start();
-			await eventually(`${server.name} is back`, () => server.client.kv.put(`by/${server.name}`, "1"));
-		}
-		// The previous build would have stopped at a command that it does not recognize.
-		await eventually("the former build still follows", async () => {
-			return (await last.client.kv.keys("by/", { consistency: "stale" })).value.length === others.length;
-		});
-		for (const server of others) expect(await statusAt(server)).not.toBe(200);
-		await last.end("SIGTERM");
-		last.build = program;
-		last.start();
-		for (const server of other.servers) {
-			await eventually(`${server.name} knows the token`, async () => (await statusAt(server)) === 200);
-		}
+		const [server] = cluster.servers as [ClusterAgent];
+		await server.end("SIGTERM");
+		server.build = program;
+		server.start();
+		await eventually("the refusal", () => server.output().includes("Upgrade every machine to 0.9.0 first"));
+		await eventually("its end", () =>
+			server.client.status.leader().then(
+				() => false,
+				() => true,
+			),
+		);
+
+		server.build = build;
+		server.start();
+		await cluster.isBack(server);
+		expect(await server.client.kv.put("back", "yes")).toBe(true);
 	} finally {
-		await other.close();
+		await cluster.close();
 	}
 });

@@ -1,9 +1,7 @@
-import { releases } from "../cluster/previous-build.ts";
+import { lastRelease, releases } from "../cluster/previous-build.ts";
 import { succeed } from "../support/programs.ts";
 
 type Version = keyof typeof releases;
-
-const lastRelease = Object.keys(releases).at(-1) as Version;
 
 /** Builds the disco-edge image of a release from the git history, unless it exists. Returns its name. */
 export async function releasedImage(version: Version = lastRelease): Promise<string> {

@@ -2,9 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { program, startAgent, type TestAgent, temporaryDir } from "../agent/support.ts";
-import { previousBuild, releases } from "../cluster/previous-build.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { launchAgent } from "../support/agent-process.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 
 // Runs every loop in the manual that waits for `disco status`, in a cluster whose warnings do not go away.
@@ -31,17 +29,11 @@ beforeAll(async () => {
 	await succeed("fallocate", ["-l", "310m", join(dir, "filler")]);
 	server = await startAgent(`${network}.1`, { dir: join(dir, "data") });
 
-	const words = [process.execPath, await previousBuild(releases["0.7.0"])];
-	launchAgent(["-node=old", `-data-dir=${temporaryDir()}`, `-retry-join=${network}.1`], {
-		words,
-		host: `${network}.2`,
-	});
-
-	const hasOnlyBothWarnings = async () => {
+	const hasOnlyTheWarning = async () => {
 		const { Problems } = JSON.parse((await runWithoutWaiting("disco status -format=json")).stdout);
-		return String(Problems.map(({ Code }: { Code: string }) => Code).sort()) === "disk-low,version-differs";
+		return String(Problems.map(({ Code }: { Code: string }) => Code)) === "disk-low";
 	};
-	await eventually("DISK_LOW and VERSION_DIFFERS", hasOnlyBothWarnings, 60_000);
+	await eventually("DISK_LOW", hasOnlyTheWarning, 60_000);
 }, 180_000);
 
 afterAll(async () => {

@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
-import { previousBuild, releases } from "../cluster/previous-build.ts";
 import { newHost } from "../support/addresses.ts";
 import { launchAgent } from "../support/agent-process.ts";
 import { consulProgram, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -38,11 +37,6 @@ const problem = (balancer: TestBalancer, text: RegExp) =>
 
 test.each([
 	{ name: "disco", status: 200, words: async () => discoWords },
-	{
-		name: "0.3.0",
-		status: 404,
-		words: async () => [process.execPath, await previousBuild(releases["0.3.0"])] as const,
-	},
 	{ name: "Consul", status: 404, words: async () => [consulProgram()] as const },
 ])(
 	"two balancers follow many services through a client agent whose server is $name",

@@ -14,8 +14,6 @@ import { replayOpenWithToken, replayWithToken } from "./recorded-suite.ts";
 //
 // This file runs in the release suite. ../secure-cluster.test.ts and ../upgrade.test.ts are its short versions.
 
-/** The first build with `disco cluster init`. */
-const firstCommit = "269bb5b";
 /** The recorded agent ran with these options. */
 const asRecorded = [...["-compat", "-enable-script-checks", "-hcl", 'telemetry { prometheus_retention_time = "60s" }']];
 
@@ -90,7 +88,7 @@ it("five machines become a secure cluster with two commands, and no request fail
 }, async () => {
 	const cluster = await MachineCluster.create(6);
 	try {
-		await begin(cluster, await previousBuild(firstCommit));
+		await begin(cluster, await previousBuild());
 		const programs = await Programs.create(cluster.dir, cluster.token);
 		await live(cluster, programs);
 		expect(programs.failed()).toEqual([]);

@@ -2,12 +2,9 @@ import { chmodSync } from "node:fs";
 import { hashSync } from "bcryptjs";
 import { expect, it } from "vitest";
 import { newDir } from "../routes/support.ts";
-import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { startPebble } from "../support/pebble.ts";
-import { eventually, succeed } from "../support/programs.ts";
-import { ThreeMachines } from "./edge-cluster.ts";
+import { succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
-import { waitForLog } from "./edge-upgrade.ts";
 import { releasedImage } from "./released-image.ts";
 
 const versions = ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"] as const;
@@ -54,50 +51,3 @@ it.for(versions)("a volume of %s keeps its certificates, routes, owners and keys
 	await expect.poll(keys).toEqual(expect.arrayContaining(lasting));
 	expect(pebble.counts().certificates).toBe(1);
 });
-
-it("a cluster of 0.3.0 with published ports upgrades one machine at a time, while the other two serve", async (test) => {
-	const released = await releasedImage("0.3.0");
-	const cluster = new ThreeMachines("10.79.0");
-	const { all, at, addressOf } = cluster;
-	test.onTestFinished(() => cluster.stop(), 180_000);
-	await cluster.start("disco-demo-api");
-	for (const { docker } of all) {
-		await docker("tag", "disco-edge", "disco-edge:new");
-		await docker("tag", released, "disco-edge");
-	}
-	await cluster.formCluster();
-	const route = "-eSERVICE_5000_ROUTE=shop.test,http://plain.test";
-	const shops = await Promise.all(all.map((each, number) => each.run("shop", `-p${addressOf(number)}::5000`, route)));
-	const everywhere = async (ca?: string) => {
-		for (const machine of all) for (const shop of shops) await machine.answers("shop.test", shop, ca);
-	};
-	await everywhere();
-	await cluster.allVote();
-	const ca = await at(0).authority();
-	await at(0).disco("kv", "put", "kept", "yes");
-
-	for (const number of [2, 1, 0]) {
-		const { docker, start, socketOptions, disco, logs } = at(number);
-		const others = [1, 2].map((step) => `${addressOf((number + step) % 3)}:80`);
-		const sites = others.map((address) => ({ url: "http://plain.test/", address }));
-		const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond: 40 });
-		try {
-			await docker("rename", "disco", "disco-old");
-			await docker("tag", "disco-edge:new", "disco-edge");
-			await start([], [...socketOptions, `--hostname=m${number}`, "-eDISCO_LOG_LEVEL=info"]);
-			await waitForLog(at(number), "disco", "0.3.0, which cannot hand over");
-			await docker("stop", "disco-old");
-			await docker("rm", "disco-old");
-			await everywhere(ca);
-			const hasLink = async () => (await logs()).includes("the link to m2 works");
-			if (number !== 2) await eventually("the link", hasLink, 90_000);
-			const ways = async () =>
-				expect((await disco("routes", "shop.test")).match(/across the link from m., m./g)).toHaveLength(3);
-			if (number === 0) await eventually("all links", () => ways().then(() => true), 90_000);
-		} finally {
-			const { failures, details } = await crowd.stop();
-			expect.soft(failures, details).toEqual({});
-		}
-	}
-	expect(await at(0).disco("kv", "get", "kept")).toBe("yes\n");
-}, 1_200_000);
