@@ -95,7 +95,7 @@ CMD ["node", "/opt/demo/walkthrough.mjs"]
 
 # Agent, registrator, disco-template and HAProxy in one container. images/ starts and supervises them.
 FROM haproxy-with-node AS together
-COPY --from=build /src/dist /src/images/health-check.sh /src/images/health-check.cjs /opt/disco/
+COPY --from=build /src/dist /src/images/health-check.sh /opt/disco/
 # The health check needs socat, which older images of HAProxy lack.
 RUN command -v socat || { apt-get update && apt-get install -y --no-install-recommends socat && rm -rf /var/lib/apt/lists/*; }
 # /var/run becomes a relative symlink, because some versions of Docker reject `docker cp` if the socket is mounted under
@@ -131,11 +131,10 @@ CMD []
 # Everything for one machine, with each named container at NAME.localhost (examples/all-in-one).
 FROM together AS all
 COPY --from=build /src/images/by-name.sh /opt/disco/
-COPY --from=build /src/examples/all-in-one/start.mjs /opt/examples/all-in-one/start.mjs
-RUN ln -s disco /opt/dist && mkdir -p /run/disco && ln -s /data/balancer/run/haproxy.sock /run/disco/ && chown 1000:1000 /data /run/disco
+RUN mkdir -p /run/disco && ln -s /data/balancer/run/haproxy.sock /run/disco/ && chown 1000:1000 /data /run/disco
 ENV HAPROXY_PORT=80
 VOLUME /data
 EXPOSE 80 443 8500 8600 8600/udp
 HEALTHCHECK --interval=5s --timeout=150s --retries=2 --start-period=30s CMD ["sh", "/opt/disco/health-check.sh", "/run/disco/health.sock"]
-ENTRYPOINT ["node", "/opt/examples/all-in-one/start.mjs"]
+ENTRYPOINT ["node", "/opt/disco/disco-start.js", "all"]
 CMD []

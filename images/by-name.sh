@@ -8,7 +8,7 @@ if [ -e /etc/disco/template.hcl ] || [ -e /etc/disco/haproxy.ctmpl ]; then rm -f
 [ ! -e /etc/disco/template.hcl ] || exec node /opt/disco/disco-template.js -config /etc/disco/template.hcl
 [ -z "${HAPROXY_TRUSTED_PROXIES:-}" ] || set -- "$@" -trusted-proxies="$HAPROXY_TRUSTED_PROXIES"
 if [ -e /etc/disco/haproxy.ctmpl ]; then
-	echo 'haproxy { socket = "/run/disco/haproxy.sock" config = "/run/disco/haproxy.cfg" backend "api_backend" { service = "api" } }' >/run/disco/own.hcl
+	echo 'haproxy { socket = "/run/disco/haproxy.sock" config = "/run/disco/haproxy.cfg" }' >/run/disco/own.hcl
 	set -- "$@" -names-only -source=/etc/disco/haproxy.ctmpl -config=/run/disco/own.hcl
 fi
 # A single malloc arena saves memory in Node. In HAProxy it saves none, and would make the threads share a lock.

@@ -89,7 +89,7 @@ export class EdgeContainer {
 		const system = this.#system;
 		const { clock, files, haproxyClient } = system;
 		const log = this.#log;
-		await this.#awaitOlderRelease(turn.stop);
+		await this.#awaitAgentLock(turn.stop);
 		if (turn.stop.aborted) return;
 
 		const settings = system.readSettings();
@@ -182,11 +182,8 @@ export class EdgeContainer {
 		await this.#haproxies.stopListening();
 	}
 
-	/**
-	 * Waits until no older release is using the volume. Releases up to 0.3.0 do not take part in handovers, but their
-	 * agent locks its directory, so this polls that lock.
-	 */
-	async #awaitOlderRelease(stop: AbortSignal): Promise<void> {
+	/** Waits until no other agent is using the volume. That of a killed container may outlive its process 1. */
+	async #awaitAgentLock(stop: AbortSignal): Promise<void> {
 		const { clock, files, agent } = this.#system;
 
 		for (let attempt = 0; files.exists(agentDir) && !stop.aborted; attempt++) {
@@ -197,14 +194,7 @@ export class EdgeContainer {
 			const isRunning = lock === undefined && files.exists(`${agentDir}/lock`) && (await agent.isListening());
 			if (lock !== "taken" && !isRunning) return;
 
-			// The agent of a killed container may outlive its process 1 for a moment, so poll a few times before concluding
-			// that an older release is running.
-			if (attempt === 3) {
-				await this.#checkOptions();
-				this.#log(
-					"the volume is in use by disco-edge 0.3.0, which cannot hand over; waiting until you stop that container. Stopping it interrupts the sites for a few seconds",
-				);
-			}
+			if (attempt === 3) this.#log("another agent is using the volume; waiting until its container has stopped");
 			await pause(lockPollMs, clock, stop);
 		}
 	}

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { RouteOptions } from "../options/list.ts";
 import type { Claim } from "../routes/labels.ts";
-import { privateNetworks } from "../routes/private-names.ts";
 import { claimFor } from "../routes/testing/claims.ts";
 import { adaptClaimsToTemplate } from "./older-template.ts";
 
@@ -60,14 +59,16 @@ test("missing fields that do not affect access only cause warnings", () => {
 	});
 });
 
-test.each<[string, RouteOptions, RouteOptions]>([
-	["a.internal", { auth: ["staff"] }, { auth: ["staff"], allow: [privateNetworks({})] }],
-	["a.internal", { timeout: 5 }, { timeout: 5, allow: [privateNetworks({})] }],
-	["a.internal", twoLists, twoLists],
-	["a.org", {}, {}],
-])("a template without the rule for private names keeps %s with %j private", (host, options, expected) => {
-	expect(adapt(claimFor(host, options), "PrivateNetworks TimeoutSeconds")?.options).toEqual(expected);
-	expect(adapt(claimFor(host, options), "TimeoutSeconds")?.options).toStrictEqual(options);
+test.each<[string, RouteOptions, boolean]>([
+	["a.internal", { auth: ["staff"] }, true],
+	["a.internal", { timeout: 5 }, true],
+	["a.internal", twoLists, false],
+	["a.org", {}, false],
+])("a template without the rule for private names disables %s with %j: %s", (host, options, isDisabled) => {
+	const problem = isDisabled ? expect.stringContaining("private names") : undefined;
+
+	expect(adapt(claimFor(host, options), "PrivateNetworks")?.problem).toEqual(problem);
+	expect(adapt(claimFor(host, options), "Sticky")?.problem).toBeUndefined();
 });
 
 const needsField = claimFor("a.internal", { except: ["/admin"] });
@@ -89,11 +90,11 @@ test("a template that extends the built-in one changes no claim", () => {
 });
 
 test.each([
-	["", "", "/api"],
-	["WholePath", "concat(,txn.path,/?)", "/api"],
-	["WholePath", "", undefined],
-])("an exact path becomes a prefix unless the template can match it: %j %j", (missing, addition, expected) => {
+	["", "", undefined],
+	["WholePath", "concat(,txn.path,/?)", undefined],
+	["WholePath", "", expect.stringContaining("exact paths")],
+])("a route with an exact path is disabled unless the template can match it: %j %j", (missing, addition, expected) => {
 	const address = { scheme: "https", host: "a.org", path: "/api", port: 0, wholePath: "/api" } as const;
 
-	expect(adapt({ ...claimFor("a.org"), address }, missing, addition)?.address?.wholePath).toBe(expected);
+	expect(adapt({ ...claimFor("a.org"), address }, missing, addition)?.problem).toEqual(expected);
 });

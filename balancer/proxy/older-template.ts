@@ -1,8 +1,7 @@
 import { allOptions } from "../options/list.ts";
 import { emptyContext } from "../options/option.ts";
 import { type Claim, withWarning } from "../routes/labels.ts";
-import { isPrivate, privateNetworks } from "../routes/private-names.ts";
-import { withPathsBelow } from "../routes/traefik-origins.ts";
+import { isPrivate } from "../routes/private-names.ts";
 
 /**
  * The template fields that the built-in template has had from the start. If a user's template lacks one of them, it was
@@ -17,8 +16,7 @@ const originalFields =
  *
  * Returns a function that adapts claims (the instances' requests for routes), so that the template `text` can serve
  * them safely. A claim that needs a field which the template lacks is disabled, or only gets a warning if the field
- * does not affect access. If the template does not restrict private host names to private networks, routes with such
- * names get an allow list instead.
+ * does not affect access.
  */
 export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: readonly Claim[]) => readonly Claim[] {
 	if (text.startsWith(builtIn)) return (claims) => claims;
@@ -35,17 +33,21 @@ export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: r
 			.filter(([field]) => isMissing(field))
 			.map(([field, value]) => ({ ...option, field, defaultJson: JSON.stringify(value) })),
 	);
-	const allow = templateFields.has("PrivateNetworks") ? undefined : [privateNetworks({})];
+	const matchesExactPaths = templateFields.has("WholePath") || text.includes("txn.path,/?)");
 
 	const adapt = (claim: Claim): Claim => {
 		const { address, options, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
-		if (options.callers !== undefined && !templateFields.has("HasCallers"))
-			return { ...claim, problem: "the balancer's template does not support callers; eject the template again" };
 
-		const needsAllowList = allow !== undefined && isPrivate({ address, options });
-		let result = needsAllowList ? { ...claim, options: { ...options, allow } } : claim;
+		const unsupported = (feature: string) => ({
+			...claim,
+			problem: `the balancer's template does not support ${feature}; eject the template again`,
+		});
+		if (options.callers !== undefined && !templateFields.has("HasCallers")) return unsupported("callers");
+		if (isPrivate({ address, options }) && !templateFields.has("PrivateNetworks")) return unsupported("private names");
+		if (address.wholePath !== undefined && !matchesExactPaths) return unsupported("exact paths");
 
+		let result = claim;
 		for (const { key, fields, field, defaultJson, rejects, changesAccess, label } of missingFields) {
 			if (options[key] === undefined) continue;
 			const hasDefaultValue = JSON.stringify(fields?.(options[key], emptyContext)[field]) === defaultJson;
@@ -59,7 +61,5 @@ export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: r
 		return result;
 	};
 
-	// An older template cannot match exact paths, so such claims become prefix routes that reject the longer paths.
-	const matchesExactPaths = templateFields.has("WholePath") || text.includes("txn.path,/?)");
-	return (claims) => (matchesExactPaths ? claims : claims.map(withPathsBelow)).map(adapt);
+	return (claims) => claims.map(adapt);
 }

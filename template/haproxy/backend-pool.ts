@@ -33,7 +33,7 @@ interface Options extends Omit<FollowSettings, "dependency" | "onError"> {
  * Versions share a backend only if they describe it in the same way, so a rejected version cannot affect a loaded one.
  */
 export class BackendPool {
-	/** The services that apply if the file names none: those of the block, and those for the markers of 0.7.0. */
+	/** The services that apply if the file names none, which are those of the block. */
 	readonly assumedServices = new Map<string, string>();
 	readonly #options: Options;
 	readonly #backends = new Map<string, PublishedBackend>();

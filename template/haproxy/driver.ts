@@ -137,13 +137,6 @@ export class Driver {
 		await this.start();
 		this.#abort.signal.throwIfAborted();
 
-		const { file, backends } = this.#disk;
-		const isUnnamed = !backends.has(name) && file.sections.some((each) => each.backend === name && !each.service);
-		if (isUnnamed && !this.#pool.assumedServices.has(name)) {
-			this.#pool.assumedServices.set(name, service);
-			this.#bindAgain();
-		}
-
 		const backend = this.#readers.get(signal) ?? this.lines.plainBackend(name, service);
 		this.#readers.set(signal, backend);
 		return backend;

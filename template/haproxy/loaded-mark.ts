@@ -22,8 +22,8 @@ export interface LoadedStructure {
 
 /**
  * The file `.NAME.reload`, which exists while HAProxy has not loaded the file next to it. It holds process IDs
- * and then their structure, so that they keep following their own services after a restart of disco-template. 0.7.0
- * left it empty. It is not synced, because a power cut also ends those processes.
+ * and then their structure, so that they keep following their own services after a restart of disco-template.
+ * It is not synced, because a power cut also ends those processes.
  */
 export class LoadedMark {
 	readonly #path: string;

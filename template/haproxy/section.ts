@@ -19,7 +19,7 @@ export const freeSlotAddress = { address: "127.0.0.1", port: 1 } as const;
  */
 export interface Section {
 	readonly backend: string;
-	/** The service that the backend follows. The balancer's routes have none, and neither have the files of 0.7.0. */
+	/** The service that the backend follows. The balancer's routes have none. */
 	readonly service?: string | undefined;
 	/** Number of slots; 0 if servers are added and removed at run time. */
 	readonly slots: number;

@@ -101,7 +101,7 @@ export class ServerLines {
 		return obstacle !== undefined;
 	}
 
-	/** Refuses a new mistake in a working backend. Otherwise it only warns, because 0.7.0 accepted such templates. */
+	/** Refuses a new mistake in a working backend. Otherwise it only warns, because such a template does work. */
 	#objectToTrailingText(call: Call, backend: string | undefined): void {
 		const message = `${call.position()}: the text after haproxyServers has no effect; end the line after the call, and put the servers' options into a "default-server" line above it`;
 		const { file } = this.#options.disk();

@@ -109,9 +109,8 @@ it("starts its programs again, and a new container continues with the certificat
 		"a new HAProxy has replaced the old one",
 		async () => !(await pidsOf(/haproxy.* -W /)).some((pid) => haproxies.includes(pid)),
 	);
-	// A recreated container can keep the health check of its previous image.
-	const previousCheck = ["node", "/opt/disco/health-check.cjs", "/dev/disco-health.sock"];
-	await eventually("a passed check", () => machine.docker("exec", "disco", ...previousCheck));
+	const check = ["sh", "/opt/disco/health-check.sh", "/dev/disco-health.sock"];
+	await eventually("a passed check", () => machine.docker("exec", "disco", ...check));
 	await machine.answers("blog.test", "blog 1", ca);
 
 	await machine.docker("restart", "disco");

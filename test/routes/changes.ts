@@ -279,8 +279,7 @@ export function testChanges(program: string, words: Parameters<typeof startDevAg
 		};
 
 		await whileRunning([running], "the login", async () => (await status("login.example.com", "10.0.0.1")) === 200);
-		expect(await status("former.internal", "10.0.0.1")).toBe(200);
-		expect(await status("former.internal", "198.51.100.7")).toBe(403);
+		expect(await status("former.internal", "198.51.100.7")).toBe(503);
 		expect(await status("except.example.com", "10.0.0.1")).toBe(503);
 	});
 

@@ -463,19 +463,6 @@ test("servers that a block's socket refuses are reloaded, verified and rolled ba
 	await site.serves(["a", "b"]);
 });
 
-test("a file of 0.7.0 is followed while the reload fails", async () => {
-	const site = await prepare(call("site=api"));
-	const section = "\t# disco-template: servers of site\n\t# disco-template: end of site\n";
-	site.edit("haproxy.cfg", () => site.head + section);
-	await site.reloadByHand();
-
-	site.edit("bin/reload", () => "#!/bin/sh\nexit 1\n");
-	site.start();
-	await site.logs("non-zero status");
-	await site.addInstance("b");
-	await site.serves(["a", "b"]);
-});
-
 test("a file can move its socket, and an edit by hand lasts until the next change", async () => {
 	const site = await prepare(call("api"));
 	const tool = site.start();
@@ -525,7 +512,7 @@ test.each([
 	[`${call("api")}\ncookie ID insert`, ["a", "b"]],
 	[`${call("api")} check`, ["a", "b"]],
 	[`${call("api")}\n${call("web")}`, ["a", "b", "w"]],
-])("%j, which 0.7.0 accepted, works with a warning", async (lines, served) => {
+])("%j works with a warning", async (lines, served) => {
 	const site = await prepare(lines);
 	site.start();
 	await site.isReady(true);
