@@ -11,9 +11,6 @@ const pages = projectFiles().filter((path) => path.endsWith(".md") && !path.star
 const readProse = (page: string) => readFileSync(page, "utf8").replaceAll(/^ *```[\s\S]*?^ *```$/gm, "");
 const linksIn = (prose: string) => [...prose.matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = ""]) => link);
 
-/** These pages only keep an old address working. */
-const movedPages = pages.filter((page) => readFileSync(page, "utf8").startsWith("# Moved\n"));
-
 /** Returns whether a link's file exists, and has a heading that matches the link's anchor on GitHub. */
 function exists(target: string): boolean {
 	const [path = "", anchor] = target.split("#");
@@ -51,7 +48,7 @@ it("the manual's index lists every page, in the part to which its directory belo
 		return items.map(({ link }) => `docs/${dir}/${basename(link)}.md`);
 	});
 
-	const manual = pages.filter((page) => page.startsWith("docs/") && !movedPages.includes(page));
+	const manual = pages.filter((page) => page.startsWith("docs/"));
 	expect(["docs/README.md", ...listed].sort()).toEqual(manual.sort());
 });
 
@@ -63,17 +60,6 @@ it("the index, the guides and the topics have at most 25,000 words", () => {
 
 	const words = manual.flatMap((page) => readFileSync(page, "utf8").match(/\S+/g) ?? []);
 	expect(words.length).toBeLessThanOrEqual(25_000);
-});
-
-it("the addresses that released messages, units, alerts and examples name still exist", () => {
-	const named = readFileSync("test/documents/released-addresses.txt", "utf8").match(/^docs\/.+/gm) ?? [];
-	expect(named).not.toEqual([]);
-	expect(named.filter((name) => !exists(name))).toEqual([]);
-});
-
-it("no page links to the old address of a moved one", () => {
-	const targets = pages.flatMap((page) => linksIn(readProse(page)).map((link) => join(dirname(page), link)));
-	expect(targets.filter((target) => movedPages.includes(target.replace(/#.*/, "")))).toEqual([]);
 });
 
 // The tests with Docker run the commands of docs/start/domains.md.

@@ -32,7 +32,6 @@ function readField(section: Section, field: string, sidebar: readonly SidebarGro
 /** Returns the HTML to index. It skips the highlighter, which is slow, and the labels of code blocks. */
 function renderForIndex(source: string, page: Page, markdown: Markdown): string {
 	// Such a page only keeps an old address working.
-	if (source.startsWith("# Moved\n")) return "";
 
 	const html = markdown.renderer.render(markdown.parse(source, page), { ...markdown.options, highlight: null }, page);
 	return html.replaceAll(/<span class="lang">\w*<\/span>/g, "");
