@@ -278,6 +278,8 @@ async function removeIfUnused({ client, key, prefix, holders }: LockContext): Pr
 		const pairs = (await client.kv.list(`${prefix}/`, { consistency: "consistent" })).value;
 		const pair = pairs.find((each) => each.Key === key);
 		if (pair === undefined || (pair.Session ?? "") !== "") return;
+		// A process that was refused because the key is of another kind must leave it to those who use it.
+		if (BigInt(pair.Flags) !== (holders === 1 ? lockFlags : semaphoreFlags)) return;
 		if (holders > 1 && pairs.some((each) => (each.Session ?? "") !== "")) return;
 		await client.kv.delete(key, { cas: pair.ModifyIndex });
 	} catch {
