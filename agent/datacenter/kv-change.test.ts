@@ -27,6 +27,61 @@ async function start() {
 const copy = { kind: "copy", from: "a/", to: "b/", isPrefix: true, isMove: false, overwrites: false } as const;
 const codeOf = (asked: Promise<unknown>) => asked.then(() => undefined, errorCode);
 
+describe("a previewed change", () => {
+	const remove = { kind: "delete", names: ["a/"] } as const;
+	const overwrite = { ...copy, overwrites: true };
+
+	it.each<[string, KvChange, "set" | "delete", string]>([
+		["a key to create is written", overwrite, "set", "b/2"],
+		["an equal key is written", overwrite, "set", "b/1"],
+		["an equal key is deleted", overwrite, "delete", "b/1"],
+		["a source is written", overwrite, "set", "a/2"],
+		["a source is added", overwrite, "set", "a/3"],
+		["a source is deleted", overwrite, "delete", "a/1"],
+		["a key to delete is added", remove, "set", "a/3"],
+		["a key to delete is written", remove, "set", "a/1"],
+	])("is refused after %s", async (_, previewed, operation, key) => {
+		const { kv, change, set, all } = await start();
+		for (const name of ["a/1", "b/1", "a/2"]) await set(name, "x");
+		const confirm = async (between: () => Promise<unknown>) => {
+			const previewId = (await change(previewed, true)).preview?.id ?? "";
+			await between();
+			const before = await all();
+			const code = await codeOf(kv.change(previewed, { ...write, isDryRun: false, previewId }));
+			return [code, JSON.stringify(await all()) === JSON.stringify(before)];
+		};
+
+		const interfere = () => (operation === "set" ? set(key, "y") : kv.write({ operation, key }, write));
+		expect(await confirm(interfere)).toEqual(["KV_PREVIEW_OUTDATED", true]);
+		expect(await confirm(() => set("unrelated", "y"))).toEqual([undefined, false]);
+	});
+
+	it("does not delete a key whose write is still on its way", async () => {
+		const { kv, change, set, all } = await start();
+		await set("a/1", "x");
+		const previewId = (await change(remove, true)).preview?.id ?? "";
+
+		await Promise.all([codeOf(kv.change(remove, { ...write, isDryRun: false, previewId })), set("a/2", "y")]);
+		expect(await all()).toHaveProperty("a/2");
+	});
+
+	it.each([
+		[5, 10, undefined],
+		[6, 10, "size"],
+		[1, 2, undefined],
+		[1, 1, "history"],
+		[1, 0, "history"],
+	])("of %i keys of 400 kB with %i revisions has the undo obstacle %s", async (count, revisionsMax, obstacle) => {
+		const { kv, change, set } = await start();
+		await kv.keepHistory([{ prefix: "", revisionsMax }], write);
+		for (let at = 0; at < count; at++) await set(`a/${at}`, "x".repeat(400_000));
+
+		expect((await change(remove, true)).preview?.undoObstacle).toBe(obstacle);
+		const { index } = await change(remove);
+		expect((await codeOf(change({ kind: "undo", index }))) === undefined).toBe(obstacle === undefined);
+	});
+});
+
 describe("a change of several keys", () => {
 	it("copies a directory at one index, with flags and markers, and reports what is new, changed and unchanged", async () => {
 		const { change, set, all, store } = await start();
@@ -37,7 +92,11 @@ describe("a change of several keys", () => {
 		await set("b/2", "other");
 		const before = await all();
 		const expected = { created: ["b/", "b/e/"], changed: ["b/2"], equal: ["b/1"], deleted: [] };
-		expect(await change(copy, true)).toEqual({ index: 0, ...expected });
+		expect(await change(copy, true)).toEqual({
+			index: 0,
+			...expected,
+			preview: { id: expect.any(String), locked: [] },
+		});
 		expect(await codeOf(change(copy))).toBe("KV_CONFLICT");
 		expect(await all()).toEqual(before);
 

@@ -7,7 +7,7 @@ import {
 	type KvChangeOptions,
 	type Server,
 } from "../endpoints/index.ts";
-import { planChange } from "./kv-plan.ts";
+import { planChange, tooManyBytes } from "./kv-plan.ts";
 
 /**
  * The maximum number of attempts at a change. An attempt fails if another client writes one of its keys in the
@@ -18,7 +18,7 @@ const attemptsMax = 5;
 /**
  * Applies a change to several keys (a copy, import, delete or undo) as one ordinary transaction, so that every version
  * of disco can read it from the log. Fails with the errors of `planChange`, with `KV_CONFLICT` if existing keys would
- * be overwritten, or with `KV_BUSY` if concurrent writes made every attempt fail.
+ * be overwritten, with `KV_PREVIEW_OUTDATED`, or with `KV_BUSY` if concurrent writes made every attempt fail.
  */
 export async function changeKeys(
 	server: Server,
@@ -30,13 +30,18 @@ export async function changeKeys(
 	for (let attempt = 0; attempt < attemptsMax; attempt++) {
 		// An undo reads the history, so wait until the history has recorded all deletions.
 		if (change.kind === "undo") await server.store.settled();
-		const { operations, changed } = planChange(server.store, change, options.permissions);
-		if (options.isDryRun) return { index: 0, ...changed };
+		const { operations, changed, preview } = planChange(server, change, options);
+		if (options.isDryRun) return { index: 0, ...changed, preview };
+
+		if (options.previewId && options.previewId !== preview.id)
+			throw new DiscoError("KV_PREVIEW_OUTDATED", "the keys have changed since the preview; nothing was written");
 		if ("overwrites" in change && !change.overwrites) rejectOverwrites(changed.changed);
 		if (operations.length === 0) return { index: 0, ...changed };
 
 		const command = { kind: "txn", operations, origin: createWriteOrigin(options, clock) } as const;
-		const { index, result } = await server.apply(options, command).catch(rethrowTooLarge);
+		const { index, result } = await server.apply(options, command).catch((error: unknown) => {
+			throw errorCode(error) === "ENTRY_TOO_LARGE" ? tooManyBytes(server.entryBytesMax) : error;
+		});
 		if (result.value) return { index, ...changed };
 	}
 
@@ -52,14 +57,5 @@ function rejectOverwrites(names: readonly string[]): void {
 	throw new DiscoError(
 		"KV_CONFLICT",
 		`${subject} with a different value (${examples}); nothing was written. Use overwrite to replace existing values`,
-	);
-}
-
-function rethrowTooLarge(error: unknown): never {
-	if (errorCode(error) !== "ENTRY_TOO_LARGE") throw error;
-	throw new DiscoError(
-		"KV_CHANGE_TOO_LARGE",
-		"the keys and values exceed 2 MiB in total; nothing was written. Change one prefix at a time",
-		{ cause: error },
 	);
 }

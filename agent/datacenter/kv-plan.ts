@@ -1,7 +1,15 @@
 import { withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
-import type { KvChange, KvChanged, KvChangePermissions, KvImportEntry } from "../endpoints/index.ts";
+import type {
+	KvChange,
+	KvChanged,
+	KvChangeOptions,
+	KvChangePermissions,
+	KvImportEntry,
+	KvPreview,
+	Server,
+} from "../endpoints/index.ts";
 import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
 import { sameBytes } from "../util/same-bytes.ts";
 
@@ -10,6 +18,8 @@ import { sameBytes } from "../util/same-bytes.ts";
  * ten microseconds. Deleting a whole prefix counts as one write.
  */
 const writesMax = 4_096;
+/** Bounds the bytes that an operation needs in the log in addition to its key and value. */
+const operationBytesMax = 128;
 
 /**
  * The transaction that performs a change. Its operations are conditional, so it fails if one of their keys was written
@@ -18,31 +28,48 @@ const writesMax = 4_096;
 export interface KvPlan {
 	readonly operations: readonly TxnOperation[];
 	readonly changed: Omit<KvChanged, "index">;
+	readonly preview: KvPreview;
 }
 
 type Change<Kind extends KvChange["kind"]> = KvChange & { readonly kind: Kind };
 type Content = Pick<KvRecord, "value" | "flags">;
 const noBytes = new Uint8Array();
+const encoder = new TextEncoder();
 
 /** Collects the operations of a change, and the keys that they create, change, leave as they are or delete. */
 class PlanBuilder {
 	readonly #store: StateStore;
+	readonly #entryBytesMax: number;
 	readonly #permissions: KvChangePermissions | undefined;
+	readonly #isPreviewed: boolean;
 	readonly #operations: TxnOperation[] = [];
 	readonly created: string[] = [];
 	readonly changed: string[] = [];
 	readonly equal: string[] = [];
 	readonly deleted: string[] = [];
+	/** The existing records that the change depends on. */
+	readonly #seen: KvRecord[] = [];
+	/** The records that the change overwrites or deletes, which an undo would have to write again. */
+	readonly #replaced: KvRecord[] = [];
+	readonly #locked: string[] = [];
 
-	constructor(store: StateStore, permissions: KvChangePermissions | undefined) {
+	constructor({ store, entryBytesMax }: Server, { permissions, previewId }: KvChangeOptions) {
 		this.#store = store;
+		this.#entryBytesMax = entryBytesMax;
 		this.#permissions = permissions;
+		this.#isPreviewed = Boolean(previewId);
+	}
+
+	dependOn(record: KvRecord): void {
+		this.#seen.push(record);
 	}
 
 	write(key: string, { value, flags }: Content): void {
 		this.#permissions?.requireWrite(key);
 		const before = this.#store.kvGet(key).value;
 		const index = before?.modifyIndex ?? 0;
+		if (before !== undefined) this.dependOn(before);
+
 		if (before !== undefined && before.flags === flags && sameBytes(before.value, value)) {
 			// The key already has this content, so only check that it is still unchanged when the transaction runs.
 			this.equal.push(key);
@@ -51,7 +78,10 @@ class PlanBuilder {
 		}
 
 		if (before === undefined) this.created.push(key);
-		else this.changed.push(key);
+		else {
+			this.changed.push(key);
+			this.#replaced.push(before);
+		}
 		this.#addOperation({ verb: "cas", key, index, value, flags });
 	}
 
@@ -59,22 +89,73 @@ class PlanBuilder {
 		this.#permissions?.requireWrite(key);
 		const record = this.#store.kvGet(key).value;
 		if (record === undefined) return;
-		this.deleted.push(key);
+		this.#noteDeletion(record);
 		this.#addOperation({ verb: "delete-cas", key, index: record.modifyIndex });
 	}
 
 	removeTree(prefix: string): void {
 		this.#permissions?.requireTree(prefix);
 		const { value } = withoutPause(this.#store.kvList(prefix));
-		for (const { key } of value) this.deleted.push(key);
+		for (const record of value) this.#noteDeletion(record);
 		if (value.length > 0) this.#addOperation({ verb: "delete-tree", key: prefix });
+	}
+
+	/**
+	 * Builds a change that only deletes. After a preview, it names each key with its index if they all fit, because
+	 * `delete-tree` would also delete a key whose write is still on its way through the log.
+	 */
+	buildDeletion(): KvPlan {
+		if (this.#isPreviewed && this.#fitsInOneChange(this.deleted, [])) {
+			this.#operations.length = 0;
+			for (const { key, modifyIndex: index } of this.#replaced) this.#addOperation({ verb: "delete-cas", key, index });
+		}
+		return this.build();
 	}
 
 	build(): KvPlan {
 		const { created, changed, equal, deleted } = this;
 		for (const names of [created, changed, equal, deleted]) names.sort(compareUtf8);
 		const isEmpty = created.length + changed.length + deleted.length === 0;
-		return { operations: isEmpty ? [] : this.#operations, changed: { created, changed, equal, deleted } };
+		const operations = isEmpty ? [] : this.#operations;
+
+		// The log checks the exact size. This lower bound lets a dry run fail too.
+		const valueBytes = operations.reduce((sum, each) => sum + ("value" in each ? each.value.length : 0), 0);
+		if (valueBytes > this.#entryBytesMax) throw tooManyBytes(this.#entryBytesMax);
+
+		return { operations, changed: { created, changed, equal, deleted }, preview: this.#buildPreview() };
+	}
+
+	#buildPreview(): KvPreview {
+		// Writing or creating a key raises the highest index, and only deleting keys lowers their number.
+		const highestIndex = this.#seen.reduce((highest, { modifyIndex }) => Math.max(highest, modifyIndex), 0);
+		const undoObstacle = this.#findUndoObstacle();
+		return { id: `${highestIndex}-${this.#seen.length}`, locked: this.#locked, ...(undoObstacle && { undoObstacle }) };
+	}
+
+	#findUndoObstacle(): KvPreview["undoObstacle"] {
+		if (!this.#fitsInOneChange([...this.created, ...this.changed, ...this.deleted], this.#replaced)) return "size";
+
+		// An undo needs the revision of the change itself, and the one before it unless the key is new.
+		const isKept =
+			this.created.every((key) => this.#store.kvRevisionsMax(key) >= 1) &&
+			this.#replaced.every(({ key }) => this.#store.kvRevisionsMax(key) >= 2);
+		return isKept ? undefined : "history";
+	}
+
+	/** Returns whether one change can have an operation for each of the keys, together with the records' values. */
+	#fitsInOneChange(keys: readonly string[], records: readonly KvRecord[]): boolean {
+		if (keys.length > writesMax) return false;
+
+		const keyBytes = keys.reduce((sum, key) => sum + encoder.encode(key).length + operationBytesMax, 0);
+		const valueBytes = records.reduce((sum, { value }) => sum + value.length, 0);
+		return keyBytes + valueBytes <= this.#entryBytesMax;
+	}
+
+	#noteDeletion(record: KvRecord): void {
+		this.dependOn(record);
+		this.deleted.push(record.key);
+		this.#replaced.push(record);
+		if (record.session) this.#locked.push(record.key);
 	}
 
 	#addOperation(
@@ -89,8 +170,11 @@ class PlanBuilder {
  * Plans a change against the current state. Fails with `KV_CHANGE_INVALID`, `KV_NOT_FOUND`, `KV_CHANGE_TOO_LARGE`,
  * `KV_UNDO_IMPOSSIBLE` or `PERMISSION_DENIED`.
  */
-export function planChange(store: StateStore, change: KvChange, permissions: KvChangePermissions | undefined): KvPlan {
-	const plan = new PlanBuilder(store, permissions);
+export function planChange(server: Server, change: KvChange, options: KvChangeOptions): KvPlan {
+	const { store } = server;
+	const { permissions } = options;
+	const plan = new PlanBuilder(server, options);
+
 	switch (change.kind) {
 		case "copy":
 			return planCopy(store, change, { plan, permissions });
@@ -102,7 +186,7 @@ export function planChange(store: StateStore, change: KvChange, permissions: KvC
 				if (name.endsWith("/")) plan.removeTree(name);
 				else plan.remove(name);
 			}
-			return plan.build();
+			return plan.buildDeletion();
 		case "undo":
 			for (const { key, before } of previousStates(store, change.index, permissions)) {
 				if (before?.value !== undefined) plan.write(key, { value: before.value, flags: before.flags });
@@ -131,13 +215,14 @@ function planCopy(
 	const targetKey = (key: string) => to + key.slice(from.length);
 	if (isMove) requireNoOverlap(readable, targetKey);
 	for (const source of readable) {
+		plan.dependOn(source);
 		plan.write(targetKey(source.key), source);
 		if (isMove) plan.remove(source.key);
 	}
 
-	const { operations, changed } = plan.build();
+	const { changed, ...rest } = plan.build();
 	const isFilteredByAcls = readable.length < sources.length;
-	return { operations, changed: isFilteredByAcls ? { ...changed, filteredByAcls: true } : changed };
+	return { ...rest, changed: isFilteredByAcls ? { ...changed, filteredByAcls: true } : changed };
 }
 
 /** Returns the records under the prefix `from`, or the record of the key `from` if it exists. */
@@ -240,6 +325,13 @@ function invalid(reason: string): DiscoError {
 
 function undoImpossible(reason: string): DiscoError {
 	return new DiscoError("KV_UNDO_IMPOSSIBLE", `${reason}; nothing was written`);
+}
+
+export function tooManyBytes(bytesMax: number): DiscoError {
+	return new DiscoError(
+		"KV_CHANGE_TOO_LARGE",
+		`the keys and values exceed ${bytesMax / 1024 ** 2} MiB in total; nothing was written. Change one prefix at a time`,
+	);
 }
 
 function tooManyWrites(): DiscoError {

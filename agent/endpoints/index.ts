@@ -137,6 +137,7 @@ export type {
 	KvPage,
 	KvPageEntry,
 	KvPageQuestion,
+	KvPreview,
 } from "./kv-types.ts";
 export { type Leadership, requireLeadership } from "./leadership.ts";
 export { type AnyMethod, findMethodKind, type MethodKind, methodNames, wrapMethods } from "./method-kinds.ts";

@@ -84,11 +84,25 @@ export interface KvChanged {
 	readonly deleted: readonly string[];
 	/** Set if some of the keys to copy were left out because the caller's token may not read them. */
 	readonly filteredByAcls?: true;
+	/** Set only by a dry run. */
+	readonly preview?: KvPreview;
+}
+
+/** The facts that a user needs to confirm a change. */
+export interface KvPreview {
+	/** Changes whenever one of the keys that the change reads or writes is created, written or deleted. */
+	readonly id: string;
+	/** The keys to delete that are locked. */
+	readonly locked: readonly string[];
+	/** The reason why the change could not be undone: the old keys exceed one change, or the history does not keep them. */
+	readonly undoObstacle?: "size" | "history";
 }
 
 export interface KvChangeOptions extends WriteOptions {
 	/** Whether this is a dry run, which only reports what the change would do. */
 	readonly isDryRun: boolean;
+	/** The ID of a dry run's preview. If its keys have changed since, the change fails with `KV_PREVIEW_OUTDATED`. */
+	readonly previewId?: string;
 	/** Checks what the caller's token allows. Set by the guard. */
 	readonly permissions?: KvChangePermissions;
 }

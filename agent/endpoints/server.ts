@@ -15,6 +15,8 @@ export interface Server {
 	readonly clock: Clock;
 	readonly selections: Selections;
 	readonly protection: Protection;
+	/** The size of the largest command that the log accepts. */
+	readonly entryBytesMax: number;
 	/**
 	 * Checks the datacenter, the leader and the consistency mode, then runs the query. With `options.minIndex`, blocks
 	 * until the result changes.

@@ -11,6 +11,9 @@
  * - with several servers, `NO_LEADER` and `LEADERSHIP_LOST` (the outcome is unknown)
  */
 export interface ReplicatedLog<Result> {
+	/** The size of the largest command, if that is less than `entrySizeBytesMax`. */
+	readonly entryBytesMax?: number;
+
 	/**
 	 * Restores the stored state into the state machine, and then accepts proposals. Fails with `LOG_CORRUPT` (the error
 	 * names the file and the offset), `LOG_FORMAT_UNKNOWN` or `LOG_FAILED`.

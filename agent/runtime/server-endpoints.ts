@@ -40,7 +40,7 @@ import {
 	type WriteOptions,
 } from "../endpoints/index.ts";
 import { type Command, type CommandResult, encodeCommand, type StateQuota } from "../fsm/index.ts";
-import { type LogState, paced, type ReplicatedLog } from "../raft/index.ts";
+import { entrySizeBytesMax, type LogState, paced, type ReplicatedLog } from "../raft/index.ts";
 import { type AclSettings, aclEndpoints } from "../security/authorization/index.ts";
 import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../security/enrollment/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
@@ -128,6 +128,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		store,
 		selections: createSelections(),
 		protection: options.protection ?? noProtection,
+		entryBytesMax: log.entryBytesMax ?? entrySizeBytesMax,
 		async read(readOptions, query) {
 			requireDatacenter(readOptions, datacenter);
 			const confirmation = requireConsistency(readOptions, options);

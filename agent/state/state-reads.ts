@@ -209,6 +209,11 @@ export abstract class StateReads {
 		return this.tables.history.rules();
 	}
 
+	/** Returns how many revisions of a key the history keeps. */
+	kvRevisionsMax(key: string): number {
+		return this.tables.history.revisionsMaxFor(key);
+	}
+
 	/** Returns a query or template by ID. Uses the table's index. */
 	preparedQuery(id: string, watchSet?: WatchSet): QueryResult<PreparedQueryRecord | undefined> {
 		return this.tables.queries.get(id, watchSet);

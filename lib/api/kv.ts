@@ -88,6 +88,15 @@ export interface KvChanges {
 	/** Names of keys that were already identical. */
 	readonly Equal: readonly string[];
 	readonly Deleted: readonly string[];
+	/** Present only with `?dry`. Servers up to 0.9.0 never send it. */
+	readonly Preview?: {
+		/** With `?preview=ID`, the request fails with status 412 if one of its keys has changed since the dry run. */
+		readonly ID: string;
+		/** Names of deleted keys that are locked. */
+		readonly Locked: readonly string[];
+		/** Set if `kv-undo` would fail: the old keys exceed the limits of one change, or the history does not keep them. */
+		readonly UndoObstacle?: "size" | "history";
+	};
 }
 
 /** The response of `PUT /v1/disco/kv-check`. */

@@ -67,6 +67,7 @@ export const parameters = {
 	pem: ["boolean", "return only the certificate"],
 	policy: ["string", "return only entries linked to the policy with this ID"],
 	pretty: ["flag", "indent the JSON"],
+	preview: ["string", "change nothing if the keys have changed since the dry run with this Preview.ID"],
 	prune: ["flag", "remove the member from the list"],
 	q: ["string", "text to search for"],
 	raw: ["flag", "return only the value"],

@@ -327,6 +327,7 @@ export const kvChangeRequest = struct({
 	Names: list(string),
 	Index: u64,
 	IsDry: bool,
+	PreviewID: string,
 	Token: string,
 	...origin,
 });
@@ -339,6 +340,10 @@ export const kvChanged = struct({
 	Equal: list(string),
 	Deleted: list(string),
 	ResultsFilteredByACLs: bool,
+	/** The last three fields are set only by a dry run. */
+	PreviewID: string,
+	Locked: list(string),
+	UndoObstacle: string,
 });
 
 /**

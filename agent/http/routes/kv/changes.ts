@@ -2,7 +2,7 @@ import type { KvChanges } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { readExport } from "../../../../lib/formats/kv-export.ts";
 import { bodyLimits, decodeBody, listOf, text } from "../../../../lib/json/index.ts";
-import type { KvChange } from "../../../endpoints/index.ts";
+import type { KvChange, KvPreview } from "../../../endpoints/index.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { keyWriteOptions, readKeyName, validateKey } from "../../handler/key-name.ts";
@@ -16,7 +16,7 @@ const namesBody = listOf(text);
 
 /** `/v1/disco/kv-...` changes several keys atomically: either all changes are applied at one index, or none is. */
 export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
-	const commonParameters = ["dc", "dry", "author", "note"] as const;
+	const commonParameters = ["dc", "dry", "preview", "author", "note"] as const;
 	return [
 		{
 			path: "/v1/disco/kv-copy/",
@@ -64,7 +64,8 @@ function changeOperation(parseChange: (request: ApiRequest, context: Context) =>
 		permission: "guarded",
 		calls: ["kv.change"],
 		async handle(request: ApiRequest, context: Context): Promise<Reply> {
-			const options = { ...keyWriteOptions(request, context), isDryRun: request.query.has("dry") };
+			const previewId = request.query.first("preview") ?? "";
+			const options = { ...keyWriteOptions(request, context), isDryRun: request.query.has("dry"), previewId };
 			const result = await requireKvMethod(context.endpoints, "change")(await parseChange(request, context), options);
 
 			const summary = {
@@ -73,10 +74,15 @@ function changeOperation(parseChange: (request: ApiRequest, context: Context) =>
 				Changed: result.changed,
 				Equal: result.equal,
 				Deleted: result.deleted,
+				...(result.preview && { Preview: previewJson(result.preview) }),
 			} satisfies KvChanges;
 			return json(summary, filteredByAclsHeader(result));
 		},
 	} as const;
+}
+
+function previewJson({ id, locked, undoObstacle }: KvPreview) {
+	return { ID: id, Locked: locked, ...(undoObstacle && { UndoObstacle: undoObstacle }) };
 }
 
 function parseCopy(request: ApiRequest, context: Context): KvChange {

@@ -35,8 +35,10 @@ it("lists, copies, deletes and restores keys, also those that do not fit into a 
 	expect(await get("/v1/disco/keys/?search=LONG&values")).toMatchObject([200, { Entries: [{ Line: "long" }] }]);
 
 	const copied = { New: ["b//b", "b/c"], Changed: [], Equal: [], Deleted: [] };
-	expect(await send("/v1/disco/kv-copy/a/?to=b/&dry")).toEqual([200, { Index: 0, ...copied }]);
-	expect(await send("/v1/disco/kv-copy/a/?to=b/")).toMatchObject([200, copied]);
+	const Preview = { ID: "4-2", Locked: [] };
+	expect(await send("/v1/disco/kv-copy/a/?to=b/&dry")).toEqual([200, { Index: 0, ...copied, Preview }]);
+	expect(await send("/v1/disco/kv-copy/a/?to=b/&preview=3-1")).toEqual([412, expect.stringContaining("have changed")]);
+	expect(await send(`/v1/disco/kv-copy/a/?to=b/&preview=${Preview.ID}`)).toMatchObject([200, copied]);
 
 	const [, deleted] = await send("/v1/disco/kv-delete", ["a/", "b/c"]);
 	expect(deleted).toMatchObject({ Deleted: ["a//b", "a/c", "b/c"] });

@@ -23,8 +23,12 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
 				}),
 			}).catch(explainUnknownMethod),
 		async change(change, options) {
-			const fields = { ...changeToWire(change), IsDry: options.isDryRun, ...originFields(options) };
+			const { isDryRun: IsDry, previewId: PreviewID = "" } = options;
+			const fields = { ...changeToWire(change), IsDry, PreviewID, ...originFields(options) };
 			const reply = await sendWrite(caller, methods.kvChange, fields, options).catch(explainUnknownMethod);
+
+			const undoObstacle = (["size", "history"] as const).find((each) => each === reply.UndoObstacle);
+			const preview = { id: reply.PreviewID, locked: reply.Locked ?? [], ...(undoObstacle && { undoObstacle }) };
 			return {
 				index: reply.Index,
 				created: reply.Created ?? [],
@@ -32,6 +36,7 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
 				equal: reply.Equal ?? [],
 				deleted: reply.Deleted ?? [],
 				...(reply.ResultsFilteredByACLs ? { filteredByAcls: true } : {}),
+				...(preview.id === "" ? {} : { preview }),
 			};
 		},
 	};
@@ -60,7 +65,8 @@ export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 			({ entries, next = "", total }) => ({ Entries: entries.map(entryToWire), Next: next, Total: total }),
 		),
 		bindHandler(methods.kvChange, async (argument) => {
-			const options = { ...toWriteOptions(argument), ...originOptions(argument), isDryRun: argument.IsDry };
+			const { IsDry: isDryRun, PreviewID: previewId } = argument;
+			const options = { ...toWriteOptions(argument), ...originOptions(argument), isDryRun, previewId };
 			const result = await change(changeFromWire(argument), options);
 			return {
 				Index: result.index,
@@ -69,6 +75,9 @@ export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 				Equal: result.equal,
 				Deleted: result.deleted,
 				ResultsFilteredByACLs: result.filteredByAcls === true,
+				PreviewID: result.preview?.id ?? "",
+				Locked: result.preview?.locked ?? [],
+				UndoObstacle: result.preview?.undoObstacle ?? "",
 			};
 		}),
 	];
