@@ -1,3 +1,5 @@
+import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
+import { parseIncidentKey } from "../../lib/routes/incidents.ts";
 import { foldCase } from "./byte-order.ts";
 import type { WriteOrigin } from "./records.ts";
 import { isBookkeeping, selectsBookkeeping } from "./timeline-bookkeeping.ts";
@@ -459,8 +461,18 @@ function concernsService(
 
 function hasWords(record: ChangeRecord, words: readonly string[]): boolean {
 	const { node, serviceName, serviceId, checkName, key, session, output, author, note } = record;
-	const text = [node, serviceName, serviceId, checkName, key, session, output, author, note].join("\n").toLowerCase();
+	const fields = [node, serviceName, serviceId, checkName, key, session, output, author, note];
+	const text = [...fields, ...displayedNames(record)].join("\n").toLowerCase();
 	return words.every((word) => text.includes(word));
+}
+
+/** Returns the names that the web UI shows for a change: that of its instance or route, and a registered address. */
+function displayedNames({ kind, node = "", serviceId, key = "", before, after }: ChangeRecord) {
+	return [
+		serviceId && shortInstanceName({ ID: serviceId, Node: node }),
+		parseIncidentKey(key)?.Address,
+		...(kind === "service" || kind === "node" ? [before, after] : []),
+	];
 }
 
 /** Compares a name with a lowercase name, ignoring case. */

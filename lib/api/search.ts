@@ -4,10 +4,7 @@ import type { HealthState } from "./health.ts";
 export interface SearchResults {
 	readonly Services: readonly { readonly Name: string; readonly Status: HealthState }[];
 	readonly Nodes: readonly { readonly Node: string; readonly Address: string; readonly Status: HealthState }[];
-	/**
-	 * Instances with a matching address, or whose service name is a prefix of the search text. `Address` includes the
-	 * port, if any.
-	 */
+	/** Instances with a matching ID, name or address. `Address` includes the port, if any. */
 	readonly Instances: readonly {
 		readonly ID: string;
 		readonly Service: string;

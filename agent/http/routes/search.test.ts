@@ -38,7 +38,7 @@ it("finds things of all kinds by name", async () => {
 	expect(await search(" WEB ")).toEqual({
 		Services: ["web none", "old-web none"],
 		Nodes: [],
-		Instances: [],
+		Instances: ["old-web n2 10.0.0.8"],
 		Keys: ["app/web.json"],
 		Sessions: ["deploy web n1"],
 		Queries: ["webs"],
@@ -50,10 +50,20 @@ it.each([
 	["10.0.0.7:8080", [], ["web-1 n1 10.0.0.7:8080"]],
 	["[fd00::7]:80", [], ["web-2 n2 [fd00::7]:80"]],
 	["web-2", [], ["web-2 n2 [fd00::7]:80"]],
-	["10.0.0", ["n1", "n2"], []],
+	["10.0.0.7:9090", [], []],
+	["web-1@n1", [], ["web-1 n1 10.0.0.7:8080"]],
+	["web-1@n2", [], []],
+	["10.0.0", ["n1", "n2"], ["web-1 n1 10.0.0.7:8080", "old-web n2 10.0.0.8"]],
 	["none", [], []],
 ])("finds %s", async (text, Nodes, Instances) => {
 	expect(await search(text)).toMatchObject({ Nodes, Instances });
+});
+
+it("finds a container whose name differs from that of its service", async () => {
+	const Service = { ID: "host:shop-cart-1:80", Service: "basket", Port: 80 };
+	await put(`${base}/v1/catalog/register`, { Node: "n1", Address: "10.0.0.7", Service });
+	for (const text of ["shop-cart-1", "shop-cart-1@n1"])
+		expect((await search(text)).Instances).toEqual(["host:shop-cart-1:80 n1 10.0.0.7:80"]);
 });
 
 it("does not wait for changes", async () => {

@@ -1,4 +1,5 @@
-import type { SearchResults } from "../../../lib/api/index.ts";
+import type { BriefServiceSummary, SearchResults } from "../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { parseIpAddress } from "../../../lib/net/ip-address.ts";
 import type { Endpoints, InstanceRecord, ReadOptions, Result } from "../../endpoints/index.ts";
@@ -13,8 +14,11 @@ import { requireFamily, requireKvMethod } from "./families.ts";
 /** Maximum number of matches per kind of result. */
 const matchesMax = 10;
 const textLengthMax = 200;
-/** Maximum number of services whose instances are searched by ID. */
+/** In a catalog with more instances than this, only those of a few services are searched by name. */
+const allInstancesMax = 10_000;
 const servicesWithIdsMax = 3;
+
+type Instance = Pick<InstanceRecord, "node" | "service">;
 
 /** `/v1/disco/search` (disco only) serves the web UI's search box, which looks for all kinds of objects. */
 export const searchRoutes: readonly Route[] = [
@@ -29,6 +33,7 @@ export const searchRoutes: readonly Route[] = [
 				calls: [
 					"internal.serviceSummaries",
 					"internal.nodeSummaries",
+					"internal.nodeDump",
 					"health.byAddress",
 					"catalog.service",
 					"kv.page",
@@ -76,9 +81,8 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 		allowedItems(requireFamily(endpoints, "query").list(options)),
 	]);
 
-	const serviceNames = services.map(({ Name: name }) => name);
-	const instanceReads = searchInstances(text, serviceNames, endpoints, options);
-	const instances = (await Promise.all(instanceReads.map(allowedItems))).flat();
+	const instanceReads = readCandidates(text, services, endpoints, options);
+	const instances = matchInstances((await Promise.all(instanceReads.map(allowedItems))).flat(), text);
 
 	const matchingServices = topMatches(services, ({ Name: name }) => [name]);
 	const matchingNodes = topMatches(nodes, ({ Node: name, Address: address }) => [name, address]);
@@ -88,7 +92,7 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const results: SearchResults = {
 		Services: matchingServices.map(({ Name, Status }) => ({ Name, Status })),
 		Nodes: matchingNodes.map(({ Node, Address, Status }) => ({ Node, Address, Status })),
-		Instances: instances.slice(0, matchesMax).map(instanceJson),
+		Instances: instances.map(instanceJson),
 		Keys: keys,
 		Sessions: matchingSessions.map(({ id, name, node }) => ({ ID: id, Name: name, Node: node })),
 		Queries: matchingQueries.map(({ id, name }) => ({ ID: id, Name: name })),
@@ -116,39 +120,62 @@ async function searchKeys(
 	return { ...result, value: result.value.entries.map(({ name }) => name) };
 }
 
-/** Starts the reads that find instances: by address if the text is an IP address, and otherwise by instance ID. */
-function searchInstances(
+/** Starts the reads of the instances that may match. */
+function readCandidates(
 	text: string,
-	services: readonly string[],
-	{ catalog, health }: Endpoints,
+	services: readonly Pick<BriefServiceSummary, "Name" | "InstanceCount">[],
+	endpoints: Endpoints,
 	options: ReadOptions,
-): readonly Promise<Result<readonly InstanceRecord[]>>[] {
-	const host = extractHost(text);
-	if (parseIpAddress(host) !== undefined) {
-		return health.byAddress === undefined ? [] : [health.byAddress(host, options)];
-	}
+): readonly Promise<Result<readonly Instance[]>>[] {
+	const { catalog, health } = endpoints;
+	const address = parseAddress(text);
+	if (address !== undefined) return health.byAddress === undefined ? [] : [health.byAddress(address.host, options)];
 
-	// An instance ID usually starts with the name of its service, so search only the services whose names the text starts
-	// with, longest name first.
-	const searchText = text.toLowerCase();
-	return services
-		.filter((name) => searchText !== name.toLowerCase() && searchText.startsWith(name.toLowerCase()))
+	// An instance's name usually starts with that of its service, so these services are searched in a catalog of any size.
+	const likelyServices = services
+		.map(({ Name: name }) => name)
+		.filter((name) => text.toLowerCase().startsWith(name.toLowerCase()))
 		.toSorted((a, b) => b.length - a.length)
-		.slice(0, servicesWithIdsMax)
-		.map(async (name) => {
-			const result = await catalog.service(name, options);
-			return { ...result, value: bestMatches(result.value, text, matchesMax, ({ service: { id } }) => [id]) };
-		});
+		.slice(0, servicesWithIdsMax);
+	const likelyReads = likelyServices.map((name) => catalog.service(name, options));
+
+	const instanceCount = services.reduce((sum, { InstanceCount: count }) => sum + count, 0);
+	if (instanceCount > allInstancesMax) return likelyReads;
+	return [...likelyReads, readOtherInstances(likelyServices, endpoints, options)];
 }
 
-/** Removes the port from an IP address, and the brackets from an IPv6 address. */
-function extractHost(text: string): string {
-	const ipv6Host = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1];
-	if (ipv6Host !== undefined) return ipv6Host;
-	return text.replace(/^([\d.]+):\d+$/, "$1");
+/** Reads the instances of all services except the given ones. */
+async function readOtherInstances(
+	except: readonly string[],
+	endpoints: Endpoints,
+	options: ReadOptions,
+): Promise<Result<readonly Instance[]>> {
+	const result = await requireFamily(endpoints, "internal").nodeDump(options);
+	const instances = result.value.flatMap(({ node, services }) => services.map((service) => ({ node, service })));
+	return { ...result, value: instances.filter(({ service }) => !except.includes(service.service)) };
 }
 
-function instanceJson({ node, service }: InstanceRecord): SearchResults["Instances"][number] {
+/** Returns the best matches among the instances that `readCandidates` has read. */
+function matchInstances(candidates: readonly Instance[], text: string): readonly Instance[] {
+	const address = parseAddress(text);
+	if (address !== undefined)
+		return candidates.filter(({ service }) => (address.port ?? service.port) === service.port).slice(0, matchesMax);
+
+	// The service itself stands for its instances.
+	const others = candidates.filter(({ service }) => service.service.toLowerCase() !== text.toLowerCase());
+	return bestMatches(others, text, matchesMax, (instance) => {
+		const { ID, Node, Address } = instanceJson(instance);
+		return [ID, shortInstanceName({ ID, Node }), Address];
+	});
+}
+
+/** Parses an IP address with an optional port. An IPv6 address with a port is in brackets. */
+function parseAddress(text: string): { readonly host: string; readonly port: number | undefined } | undefined {
+	const [, host = text, port] = /^\[(.*)\](?::(\d+))?$/.exec(text) ?? /^([\d.]+):(\d+)$/.exec(text) ?? [];
+	return parseIpAddress(host) === undefined ? undefined : { host, port: port === undefined ? undefined : Number(port) };
+}
+
+function instanceJson({ node, service }: Instance): SearchResults["Instances"][number] {
 	const host = service.address || node.address;
 	const bracketedHost = host.includes(":") && service.port !== 0 ? `[${host}]` : host;
 	const address = service.port === 0 ? bracketedHost : `${bracketedHost}:${service.port}`;
