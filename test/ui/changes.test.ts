@@ -75,7 +75,7 @@ describe("what changed, in Chromium", () => {
 		const note = incidentNote({ State: "down", Since: "2030-01-01T10:00:00.000Z", End, Text });
 		await agent.client.kv.put(incidentKey({ Address: "shop.test/pay" }), "", { note });
 
-		const page = await ui.open("changes?filter=shop.test");
+		const page = await ui.open("changes?filter=shop.test/pay");
 		const row = page.getByRole("row").filter({ hasText: /shop.test\/pay.*Recovered.*was down for 4 minutes/ });
 		await row.getByRole("button", { name: "Details" }).click();
 		await page.getByText(Text).waitFor();

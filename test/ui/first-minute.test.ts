@@ -75,6 +75,11 @@ describe("the UI of disco dev in Chromium", () => {
 		await expect.poll(() => link.getAttribute("href"), { timeout: 30_000 }).toBe("http://localhost:8080/demo");
 		await savePicture(page, "first routes");
 
+		await page.keyboard.press("Control+k");
+		await page.getByRole("combobox").fill("localhost/demo");
+		await page.getByRole("option", { name: /^Route http:..localhost.demo/ }).click();
+		await page.waitForURL(/routes\?filter=http/);
+
 		await page.getByRole("button", { name: "How to add a route" }).click();
 		await page.getByText("disco services register").waitFor();
 		await ui.leave();

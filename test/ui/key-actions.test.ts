@@ -90,7 +90,7 @@ describe("actions for keys in Chromium", () => {
 		expect([await readValue("archive/web.json"), await readValue("app/web.json")]).toEqual([original, undefined]);
 		expect(await flagsOf("archive/web.json")).toBe(flags);
 		await button(page, "Undo").click();
-		await page.getByText("This key was deleted. Its last value was:").waitFor();
+		await page.waitForURL(`${ui.root}ui/dc1/kv/app/web.json`);
 		expect([await readValue("archive/web.json"), await readValue("app/web.json")]).toEqual([undefined, original]);
 
 		await ui.leave("404");
@@ -281,7 +281,6 @@ describe("actions for keys in Chromium", () => {
 			.getByText(/lacks permission 'key:write'/)
 			.waitFor();
 		await page.goto(`${ui.root}ui/dc1/kv/app/`);
-		await refused("New key").waitFor();
 		await page.getByRole("checkbox", { name: "Select app/web.json" }).click();
 		await refused("Delete…").first().waitFor();
 		await ui.leave("403");

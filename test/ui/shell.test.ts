@@ -67,7 +67,7 @@ describe("the frame of the web UI in Chromium", () => {
 			await page.getByRole("button", { name: "Search" }).click();
 			await page.getByRole("combobox", { name: "Service, node" }).fill("10.0.0.7");
 			await match(page, "Node node-7").waitFor();
-			await match(page, "Instance web-3 10.0.0.7:8080 on node-7").waitFor();
+			await match(page, "Instance web-3@node-7 web at 10.0.0.7:8080").waitFor();
 			await expectAccessible(page);
 			await page.keyboard.press("Enter");
 			await page.getByRole("heading", { name: "node-7" }).waitFor();

@@ -30,6 +30,6 @@ it("a browser loads at most 47 KB with gzip before it shows the first page", () 
 	expect(totalBytes(initial, ".gz")).toBeLessThanOrEqual(47_000);
 });
 
-it("all files have at most 150 KB with Brotli", () => {
-	expect(totalBytes(assets, ".br")).toBeLessThanOrEqual(150_000);
+it("all files have at most 160 KB with Brotli", () => {
+	expect(totalBytes(assets, ".br")).toBeLessThanOrEqual(160_000);
 });

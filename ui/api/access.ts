@@ -1,6 +1,6 @@
 import type { AclExplainRequest, AclExplanation, AclLink, AclPolicy, AclRole, AclToken } from "../../lib/api/index.ts";
 import type { Page } from "./live.ts";
-import { fetchJson, sendWrite } from "./request.ts";
+import { fetchJson, isUnknownToken, StatusError, sendWrite } from "./request.ts";
 
 /** The kinds of ACL objects, as their API paths name them. */
 export type Kind = "token" | "policy" | "role";
@@ -44,6 +44,24 @@ export async function readEditable(kind: Kind, id: string | undefined, signal: A
 
 	const object = id === undefined ? undefined : withoutSecret(value);
 	return { value: { object, policies, roles }, watched: { path, index }, isPartial: false };
+}
+
+/**
+ * Works like `readEditable`, but the value is null if the object does not exist. The agent reports a missing token or
+ * policy in the same way as an unknown login, which `followLogin` ends.
+ */
+export async function findEditable(
+	kind: Kind,
+	id: string | undefined,
+	signal: AbortSignal,
+): Promise<Page<Editable | null>> {
+	try {
+		return await readEditable(kind, id, signal);
+	} catch (error) {
+		const isMissing = isUnknownToken(error) || (error instanceof StatusError && error.status === 404);
+		if (id === undefined || !isMissing) throw error;
+		return { value: null, isPartial: false };
+	}
 }
 
 /** Reads the token that the UI uses, which is the anonymous token if the user is not logged in. */

@@ -1,4 +1,4 @@
-import type { HealthCheck, ServiceEntry } from "../../lib/api/index.ts";
+import type { HealthCheck, NodeSummary, ServiceEntry } from "../../lib/api/index.ts";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import { describeError, fetchJson, sendWrite } from "./request.ts";
@@ -29,6 +29,13 @@ export function agentStatus(checks: readonly Check[]): "alive" | "failed" | "non
 export async function readInstances(service: string): Promise<readonly Instance[]> {
 	const path = `v1/health/service/${encodeURIComponent(service)}?brief`;
 	return (await fetchJson<readonly Instance[]>(path, AbortSignal.timeout(10_000))).value;
+}
+
+/** Reads the names of the services on a node. */
+export async function readServiceNames(node: string): Promise<readonly string[]> {
+	const path = `v1/internal/ui/node/${encodeURIComponent(node)}?brief`;
+	const { value } = await fetchJson<Pick<NodeSummary, "Services">>(path, AbortSignal.timeout(10_000));
+	return value.Services.map(({ Service: name }) => name);
 }
 
 /** Enables or disables maintenance mode for a service, or for the node if `serviceId` is empty. */
@@ -95,6 +102,6 @@ export async function runForEach<Item>(items: readonly Item[], action: (item: It
 	await Promise.all(Array.from({ length: parallelMax }, runWorker));
 
 	if (failures.length === 0) return;
-	const text = describeError(failures[0]);
-	throw new Error(items.length === 1 ? text : `${failures.length} of ${items.length} actions failed: ${text}`);
+	if (items.length === 1) throw failures[0];
+	throw new Error(`${failures.length} of ${items.length} actions failed: ${describeError(failures[0])}`);
 }

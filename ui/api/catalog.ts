@@ -77,28 +77,3 @@ export function useFullChecks(
 function pickOutput(check: HealthCheck | undefined): Partial<HealthCheck> {
 	return check === undefined ? {} : { Output: check.Output };
 }
-
-/**
- * Returns the nodes and metadata of each service as one lowercase string, for the filter to search. Nothing is read
- * until `isNeeded` is true, because this data makes up most of a large catalog.
- */
-export function useServiceSearchTexts(isNeeded: boolean): ReadonlyMap<string, string> | undefined {
-	return useRead(
-		async (signal) => {
-			if (!isNeeded) return undefined;
-
-			const { value: nodes } = await fetchJson<readonly NodeSummary[]>("v1/internal/ui/nodes", signal);
-
-			const texts = new Map<string, string>();
-			for (const { Node, Services } of nodes) {
-				for (const { Service, Meta } of Services) {
-					const terms = [Node, ...Object.entries(Meta ?? {}).map((pair) => pair.join("="))];
-					texts.set(Service, `${texts.get(Service) ?? ""}\n${terms.join("\n").toLowerCase()}`);
-				}
-			}
-
-			return texts;
-		},
-		[isNeeded],
-	);
-}

@@ -1,7 +1,16 @@
 import type { KvChanges, KvCheck, KvPage, KvPair, KvRevision } from "../../lib/api/index.ts";
 import { isFolder, isUnsafeInPath } from "./key-names.ts";
 import type { Page } from "./live.ts";
-import { fetchJson, isPartial, request, StatusError, sendWrite } from "./request.ts";
+import {
+	fetchJson,
+	isPartial,
+	isUnanswered,
+	type JsonResponse,
+	request,
+	requestWrite,
+	StatusError,
+	sendWrite,
+} from "./request.ts";
 
 /** A key with its value. */
 export interface KeyValue {
@@ -35,6 +44,7 @@ type QueryParameters = Readonly<Record<string, string | number | boolean | undef
 /** Maximum number of names in one response. */
 const pageLength = 1_000;
 const exportTimeoutMs = 60_000;
+const readBackTimeoutMs = 10_000;
 
 /**
  * Returns the URL of a key under an endpoint. Browsers and proxies rewrite `a//b` and `..` in a path, so such keys go
@@ -60,6 +70,12 @@ export async function readFolder(folder: string, after: string, signal: AbortSig
 	const path = keyPath("disco/keys", folder, { limit: pageLength, after: after || undefined });
 	const { index, ...response } = await fetchJson<KvPage>(path, signal);
 	return { ...response, watched: { path, index } };
+}
+
+/** Reads the index of the last change to any key. */
+export async function readKeysIndex(signal: AbortSignal): Promise<JsonResponse<number>> {
+	const response = await fetchJson(keyPath("disco/keys", "", { limit: 1 }), signal);
+	return { ...response, value: response.index };
 }
 
 /** Finds keys below a folder whose names contain all the words. With `isInValues`, values are searched too. */
@@ -126,6 +142,32 @@ export async function deleteKey({ key, index }: Pick<NewValue, "key" | "index">,
 }
 
 /**
+ * Writes a key, and judges a failure by what the key holds afterwards, because this or an earlier attempt may have
+ * succeeded although its response was lost. Returns false if the key was modified after `index` and holds
+ * something else.
+ */
+export async function saveKey(value: NewValue, note: string): Promise<boolean> {
+	const holdsValue = async () => {
+		const { value: stored } = await readKey(value.key, AbortSignal.timeout(readBackTimeoutMs));
+		return stored !== null && stored.flags === value.flags && sameBytes(stored.bytes, value.bytes);
+	};
+
+	try {
+		if (await writeKey(value, note)) return true;
+	} catch (error) {
+		// A leader that loses its leadership during a write does not know the outcome either.
+		const isInDoubt = isUnanswered(error) || (error instanceof StatusError && error.status >= 500);
+		if (isInDoubt && (await holdsValue().catch(() => false))) return true;
+		throw error;
+	}
+	return holdsValue();
+}
+
+export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
+	return a.length === b.length && a.every((byte, at) => byte === b[at]);
+}
+
+/**
  * The `localStorage` key for the author name that the user entered. The agent records that name with each change,
  * marked as unverified. If ACLs are enabled, the agent ignores it.
  */
@@ -144,16 +186,17 @@ function auditParameters(note: string): QueryParameters {
 	return { note: note || undefined, author: getAuthor() || undefined };
 }
 
-/**
- * The maximum number of keys that the agent writes in one change. Deleting a folder counts as a single write, so it can
- * remove more keys than this, but such a deletion cannot be undone.
- */
-export const writtenKeysMax = 4_096;
-
 /** Options for an atomic change to many keys. With `dry`, the response only reports what would change. */
 export interface BulkOptions {
 	readonly dry?: boolean;
 	readonly overwrite?: boolean;
+	/** The ID of a dry run's preview. The change fails with status 412 if its keys have changed since. */
+	readonly preview?: string | undefined;
+}
+
+export interface BulkResult extends KvChanges {
+	/** Whether the change leaves out keys that the token may not read. */
+	readonly isPartial: boolean;
 }
 
 /** Copies or moves a key, or a folder if `from` ends with a slash. */
@@ -161,26 +204,28 @@ export function copyKeys(
 	from: string,
 	to: string,
 	options: BulkOptions & { readonly move: boolean },
-): Promise<KvChanges> {
+): Promise<BulkResult> {
 	return sendBulkChange(keyPath("disco/kv-copy", from, { to, ...options, ...auditParameters("") }));
 }
 
-export function importKeys(folder: string, exported: string, options: BulkOptions): Promise<KvChanges> {
+export function importKeys(folder: string, exported: string, options: BulkOptions): Promise<BulkResult> {
 	return sendBulkChange(keyPath("disco/kv-import", folder, { ...options, ...auditParameters("") }), exported);
 }
 
 /** Deletes keys. A name that ends with a slash includes everything below it. */
-export function deleteKeys(names: readonly string[], { dry }: BulkOptions): Promise<KvChanges> {
-	return sendBulkChange(withQuery("v1/disco/kv-delete", { dry, ...auditParameters("") }), JSON.stringify(names));
+export function deleteKeys(names: readonly string[], { dry, preview }: BulkOptions): Promise<BulkResult> {
+	const path = withQuery("v1/disco/kv-delete", { dry, preview, ...auditParameters("") });
+	return sendBulkChange(path, JSON.stringify(names));
 }
 
 /** Reverts everything that was written at an index. Fails if one of the keys has changed since. */
-export function undoChange(index: number): Promise<KvChanges> {
-	return sendBulkChange(withQuery("v1/disco/kv-undo", { index, ...auditParameters("") }));
+export function undoChange(index: number, { dry }: BulkOptions = {}): Promise<BulkResult> {
+	return sendBulkChange(withQuery("v1/disco/kv-undo", { index, dry, ...auditParameters("") }));
 }
 
-async function sendBulkChange(path: string, body?: string): Promise<KvChanges> {
-	return JSON.parse(await sendWrite("PUT", path, body)) as KvChanges;
+async function sendBulkChange(path: string, body?: string): Promise<BulkResult> {
+	const response = await requestWrite("PUT", path, body);
+	return { ...((await response.json()) as KvChanges), isPartial: isPartial(response) };
 }
 
 /** Returns the syntax errors of a text. */

@@ -4,7 +4,7 @@ import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import { isVisible } from "./live.ts";
 import { isDenial, isUnknownToken, request, unknownTokenCount } from "./request.ts";
-import { discardLoadedData, dropRejectedToken, token, wasTokenRejected } from "./token.ts";
+import { discardLoadedData, dropRejectedToken, isSendable, token, wasTokenRejected } from "./token.ts";
 
 const checkMs = 3_000;
 /** The interval in a hidden tab, and after the agent has refused the check. */
@@ -12,6 +12,8 @@ const slowCheckMs = 60_000;
 
 /** The name of the current token: its description, or the start of its ID. */
 export const tokenName = signal("");
+/** The accessor ID of the current token. */
+export const tokenId = signal("");
 
 /**
  * The user's choice about the login page: `open` after asking to log in, and `skipped` after leaving the page without
@@ -25,6 +27,9 @@ export function openLogin(): void {
 
 /** Returns the token for a secret. Throws if no such token exists. */
 export async function readToken(secret: string): Promise<AclToken> {
+	if (!isSendable(secret))
+		throw new Error("This text has a character that no token has, such as a curly quote. Paste only the token.");
+
 	const response = await request("v1/acl/token/self", AbortSignal.timeout(10_000), { "X-Consul-Token": secret });
 	return (await response.json()) as AclToken;
 }
@@ -51,7 +56,10 @@ export function followLogin(): void {
 			const grants = response.headers.get("X-Disco-Grants");
 			if (known?.secret === secret && known.grants !== grants) discardLoadedData();
 			known = { secret, grants };
-			if (secret !== "") tokenName.value = description || `Token ${id.slice(0, 8)}`;
+			if (secret !== "") {
+				tokenName.value = description || `Token ${id.slice(0, 8)}`;
+				tokenId.value = id;
+			}
 		} catch (error) {
 			// Any other error leaves the login as it is. The page reports an agent that cannot be reached.
 			if (secret !== "" && isUnknownToken(error)) dropRejectedToken();

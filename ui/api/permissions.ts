@@ -48,6 +48,12 @@ export function denialFor(permission: Permission): ReadonlySignal<string | undef
 }
 
 /**
+ * The denial for a button whose action asks for a name first. The token's permission depends on that name, so only a
+ * read-only UI disables such a button.
+ */
+export const denialBeforeName = settings.readOnly || undefined;
+
+/**
  * Returns the cache key for a permission. The key includes the datacenter, because a token's permissions can differ
  * between datacenters. A missing name equals an empty one, because the agent omits empty names from its response.
  */
@@ -80,7 +86,8 @@ async function checkBatch(permissions: readonly Permission[]): Promise<void> {
 	}
 }
 
-function describeMissing({ Resource: resource, Access: access, Segment: name = "" }: Permission): string {
+/** Says that the user lacks a permission. */
+export function describeMissing({ Resource: resource, Access: access, Segment: name = "" }: Permission): string {
 	const required = `${resource}:${access}${name === "" ? "" : ` for "${name}"`}`;
 	return token.peek() === "" ? `Log in with a token that has ${required}.` : `This token needs ${required}.`;
 }

@@ -39,6 +39,20 @@ export function describeError(error: unknown): string {
 	return error instanceof Error ? error.message : String(error);
 }
 
+/** Returns whether a request has failed without the agent's response, so that it is unknown whether it took effect. */
+export function isUnanswered(error: unknown): boolean {
+	// A reverse proxy returns 502 or 504 in place of the agent.
+	if (error instanceof StatusError) return error.status === 502 || error.status === 504;
+	return error instanceof TypeError || error instanceof DOMException;
+}
+
+/** Returns the message to show to the user for a failed action. */
+export function describeFailedAction(error: unknown): string {
+	return isUnanswered(error)
+		? "The agent did not respond, so it is unknown whether the action took effect."
+		: describeError(error);
+}
+
 export interface JsonResponse<T> {
 	readonly value: T;
 	/** The index for blocking queries and streams; 0 if the endpoint has none. */
@@ -69,13 +83,12 @@ export function isPartial({ headers }: Response): boolean {
  * on another site can send a POST but not a PUT or DELETE, so those two are safer against cross-site request forgery.
  */
 export async function sendWrite(method: "PUT" | "DELETE" | "POST", path: string, body?: BodyInit): Promise<string> {
-	const response = await request(
-		path,
-		AbortSignal.timeout(timeoutMs),
-		{},
-		{ method, ...(body === undefined ? {} : { body }) },
-	);
-	return response.text();
+	return (await requestWrite(method, path, body)).text();
+}
+
+/** Works like `sendWrite`, but returns the whole response. */
+export function requestWrite(method: "PUT" | "DELETE" | "POST", path: string, body?: BodyInit): Promise<Response> {
+	return request(path, AbortSignal.timeout(timeoutMs), {}, { method, ...(body === undefined ? {} : { body }) });
 }
 
 /**

@@ -15,7 +15,8 @@ const rejectedKey = "disco-token-rejected";
 const tokenFromUrl = new URLSearchParams(location.hash.slice(1)).get("token") ?? "";
 if (tokenFromUrl !== "") {
 	history.replaceState(null, "", location.href.replace(/#.*/, ""));
-	sessionStorage.setItem(storageKey, tokenFromUrl);
+	// Encoded, a token with a stray character is unknown to the agent, instead of making every request fail.
+	sessionStorage.setItem(storageKey, isSendable(tokenFromUrl) ? tokenFromUrl : encodeURIComponent(tokenFromUrl));
 }
 
 /** The token that requests send. Empty without a login. */
@@ -30,6 +31,11 @@ sessionStorage.removeItem(rejectedKey);
 
 /** Connects the tabs that have the same token. The token is in its name, so that no other tab can listen. */
 let sameLogin: BroadcastChannel | undefined;
+
+/** Returns whether a text fits into an HTTP header. Otherwise, `fetch` fails as it does without a connection. */
+export function isSendable(secret: string): boolean {
+	return /^[ -~\u00a0-\u00ff]*$/.test(secret);
+}
 
 function storedToken(): string {
 	return sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey) ?? "";

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
-import { describeError } from "../api/request.ts";
+import { describeFailedAction } from "../api/request.ts";
 import { CloseButton, Dialog, showDialog } from "./dialog.tsx";
 import { notify } from "./notices.tsx";
 
@@ -53,7 +53,7 @@ function ConfirmDialog({ action: { title, effect, verb, typed, field, run } }: {
 			await run(text.value);
 			dialog?.close();
 		} catch (error) {
-			failure.value = describeError(error);
+			failure.value = describeFailedAction(error);
 			// If the user closed the dialog without waiting, show the error as a notice.
 			if (!dialog?.open) notify(`${title}: ${failure.value}`);
 		} finally {

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
-import { describeError } from "../api/request.ts";
+import { describeFailedAction } from "../api/request.ts";
 import { Button } from "./button.tsx";
 import type { Field, Values } from "./fields.ts";
 
@@ -34,7 +34,7 @@ export function Form({ fields, verb, shortcut, denial, run, children }: FormProp
 			await run(Object.fromEntries(fields.map(({ name }) => [name, data.getAll(name).join(",")])));
 			failure.value = "";
 		} catch (error) {
-			failure.value = describeError(error);
+			failure.value = describeFailedAction(error);
 		} finally {
 			isRunning.value = false;
 		}

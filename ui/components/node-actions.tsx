@@ -1,12 +1,13 @@
 import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../lib/api/index.ts";
-import { agentStatus, type Instance, removeNode, runForEach, setMaintenance } from "../api/agents.ts";
+import { agentStatus, type Instance, readServiceNames, removeNode, runForEach, setMaintenance } from "../api/agents.ts";
 import { denialFor } from "../api/permissions.ts";
-import { describeError } from "../api/request.ts";
+import { describeFailedAction } from "../api/request.ts";
 import { settings } from "../settings.ts";
 import { serversService } from "../situation.ts";
 import { pluralize } from "../words.ts";
 import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
+import { startAndReport } from "./maintenance.ts";
 import { notify } from "./notices.tsx";
 import { Remaining } from "./remaining.tsx";
 
@@ -39,7 +40,7 @@ export function NodeActions({ node }: { readonly node: Node }) {
 				</Button>
 			) : (
 				agent !== "failed" && (
-					<Button denial={denial} shortcut="m" onClick={() => askForMaintenance([name], serviceNames(node))}>
+					<Button denial={denial} shortcut="m" onClick={() => askForMaintenance([name])}>
 						Maintenance…
 					</Button>
 				)
@@ -72,7 +73,7 @@ export function SelectedNodesActions({ nodes }: { readonly nodes: readonly Selec
 	return (
 		<>
 			{inService.length > 0 && (
-				<Button denial={denial} shortcut="m" onClick={() => askForMaintenance(inService, [])}>
+				<Button denial={denial} shortcut="m" onClick={() => askForMaintenance(inService)}>
 					Maintenance…
 				</Button>
 			)}
@@ -85,31 +86,37 @@ export function SelectedNodesActions({ nodes }: { readonly nodes: readonly Selec
 	);
 }
 
-function serviceNames({ Services: services }: Node): readonly string[] {
-	return [...new Set(services.map(({ Service: service }) => service))].filter((name) => name !== serversService);
+async function readAllServiceNames(nodes: readonly string[]): Promise<readonly string[]> {
+	const all = new Set<string>();
+	await runForEach(nodes, async (node) => {
+		for (const name of await readServiceNames(node)) all.add(name);
+	});
+	return [...all].filter((name) => name !== serversService);
 }
 
 function describeNodes(names: readonly string[]): string {
 	return names.length === 1 ? (names[0] ?? "") : `${names.length} nodes`;
 }
 
-function askForMaintenance(names: readonly string[], services: readonly string[]): void {
+function askForMaintenance(names: readonly string[]): void {
 	const subject = describeNodes(names);
 	confirmAction({
 		title: `Maintenance for ${subject}`,
 		effect: (
 			<>
 				<p>Takes all instances on {subject} out of service. Their processes keep running.</p>
-				<Remaining services={services} isAffected={({ Node: { Node: node } }) => names.includes(node)} />
+				<Remaining
+					services={() => readAllServiceNames(names)}
+					isAffected={({ Node: { Node: node } }) => names.includes(node)}
+				/>
 			</>
 		),
 		field: { label: "Reason" },
 		typed: names.length > 1 ? subject : undefined,
 		verb: "Start maintenance",
-		run: async (reason) => {
-			const setAll = (enable: boolean) => runForEach(names, (name) => setMaintenance(name, "", enable, reason));
-			await setAll(true);
-			notify(`Maintenance started for ${subject}.`, () => setAll(false));
+		run: (reason) => {
+			const targets = names.map((node) => ({ node, serviceId: "", name: node }));
+			return startAndReport(targets, subject, reason);
 		},
 	});
 }
@@ -119,7 +126,7 @@ async function endMaintenance(names: readonly string[]): Promise<void> {
 		await runForEach(names, (name) => setMaintenance(name, "", false));
 		notify(`Maintenance ended for ${describeNodes(names)}.`);
 	} catch (error) {
-		notify(describeError(error));
+		notify(describeFailedAction(error));
 	}
 }
 

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { describeError } from "../api/request.ts";
+import { describeFailedAction } from "../api/request.ts";
 import { Icon } from "./icon.tsx";
 
 interface Notice {
@@ -38,7 +38,7 @@ export function Notices() {
 			await notice?.undo?.();
 			notify("Undone.");
 		} catch (error) {
-			notify(`Undo failed: ${describeError(error)}`);
+			notify(`Undo failed: ${describeFailedAction(error)}`);
 		}
 	};
 

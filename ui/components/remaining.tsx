@@ -5,7 +5,8 @@ import { pluralize } from "../words.ts";
 import { StateIcon } from "./state.tsx";
 
 interface RemainingProps {
-	readonly services: readonly string[];
+	/** The names of the services, or a function that reads them. */
+	readonly services: readonly string[] | (() => Promise<readonly string[]>);
 	/** Returns whether an action affects an instance. */
 	readonly isAffected: (instance: Instance) => boolean;
 }
@@ -20,13 +21,15 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 	// The result is undefined while counting, and an error message if counting failed.
 	const result = useRead(() => countRemaining({ services, isAffected }).catch(describeError), []);
 
-	if (services.length === 0) return null;
 	if (result === undefined) return <p class="quiet">Counting the instances…</p>;
 	if (typeof result === "string") return <p>Failed to count the remaining instances: {result}</p>;
 
+	const { counts, total } = result;
+	if (total === 0) return null;
+
 	return (
 		<ul class="remaining">
-			{result.slice(0, shownMax).map(({ service, left, all }) => (
+			{counts.slice(0, shownMax).map(({ service, left, all }) => (
 				<li key={service}>
 					<StateIcon state={left === 0 ? "critical" : left * 2 <= all ? "warning" : "passing"} isSilent />
 					{left === 0
@@ -34,7 +37,7 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 						: `${left} of ${all} instances of ${service} ${left === 1 ? "remains" : "remain"}.`}
 				</li>
 			))}
-			{services.length > shownMax && <li class="quiet">and {pluralize(services.length - shownMax, "more service")}</li>}
+			{total > shownMax && <li class="quiet">and {pluralize(total - shownMax, "more service")}</li>}
 		</ul>
 	);
 }
@@ -46,12 +49,14 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 async function countRemaining({ services, isAffected }: RemainingProps) {
 	const isWorking = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
 	const counts: { service: string; left: number; all: number }[] = [];
-	await runForEach(services.slice(0, countedMax), async (service) => {
+	const names = typeof services === "function" ? await services() : services;
+	await runForEach(names.slice(0, countedMax), async (service) => {
 		const instances = await readInstances(service);
 		const left = instances.filter((each) => isWorking(each) && !isAffected(each)).length;
 		counts.push({ service, left, all: instances.length });
 	});
 
 	// Sort by the fraction `left / all`, then by name. Cross-multiplying avoids a division by zero.
-	return counts.sort((a, b) => a.left * b.all - b.left * a.all || (a.service < b.service ? -1 : 1));
+	counts.sort((a, b) => a.left * b.all - b.left * a.all || (a.service < b.service ? -1 : 1));
+	return { counts, total: names.length };
 }

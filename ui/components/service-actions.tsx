@@ -10,20 +10,30 @@ import {
 	runForEach,
 	setMaintenance,
 } from "../api/agents.ts";
+import { startMaintenance, type Target } from "../api/maintenance.ts";
 import { denialFor } from "../api/permissions.ts";
-import { describeError } from "../api/request.ts";
+import { describeFailedAction } from "../api/request.ts";
+import { listNames } from "../words.ts";
 import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
+import { startAndReport } from "./maintenance.ts";
 import { notify } from "./notices.tsx";
 import { Remaining } from "./remaining.tsx";
 
 const isInMaintenance = ({ Service: { ID: id }, Checks: checks }: Instance) =>
 	checks.some((check) => check.CheckID === `${serviceMaintenancePrefix}${id}`);
 
+const isNodeInMaintenance = ({ Checks: checks }: Instance) =>
+	checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
+
 const isSameInstance = (a: Instance, b: Instance) => a.Node.Node === b.Node.Node && a.Service.ID === b.Service.ID;
 
 function instanceName({ Service: { ID }, Node: { Node } }: Instance): string {
 	return shortInstanceName({ ID, Node });
+}
+
+function toTarget(instance: Instance): Target {
+	return { node: instance.Node.Node, serviceId: instance.Service.ID, name: instanceName(instance) };
 }
 
 /** Returns the reason why the user may not change a service, or undefined if they may. */
@@ -50,7 +60,7 @@ export function ServiceActions({
 				</Button>
 			)}
 			{inMaintenance.length > 0 && (
-				<Button denial={denial} onClick={() => void endMaintenance(async () => inMaintenance, name)}>
+				<Button denial={denial} onClick={() => void endMaintenance(async () => instances, name)}>
 					End maintenance
 				</Button>
 			)}
@@ -94,23 +104,8 @@ function askForMaintenance(names: readonly string[]): void {
 		field: { label: "Reason" },
 		typed: subject,
 		verb: "Start maintenance",
-		run: async (reason) => {
-			const instances = await readAllInstances(names);
-			// Skip the instances that are already in maintenance, so that undoing this action does not end theirs.
-			await startMaintenance(
-				instances.filter((each) => !isInMaintenance(each)),
-				reason,
-				subject,
-			);
-		},
+		run: async (reason) => startAndReport((await readAllInstances(names)).map(toTarget), subject, reason),
 	});
-}
-
-async function startMaintenance(instances: readonly Instance[], reason: string, subject: string): Promise<void> {
-	const setAll = (enable: boolean) =>
-		runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, enable, reason));
-	await setAll(true);
-	notify(`Maintenance started for ${subject}.`, () => setAll(false));
 }
 
 async function readAllInstances(services: readonly string[]): Promise<readonly Instance[]> {
@@ -123,12 +118,24 @@ async function readAllInstances(services: readonly string[]): Promise<readonly I
 
 async function endMaintenance(loadInstances: () => Promise<readonly Instance[]>, subject: string): Promise<void> {
 	try {
-		const instances = (await loadInstances()).filter(isInMaintenance);
-		await runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, false));
-		notify(`Maintenance ended for ${subject}.`);
+		const all = await loadInstances();
+		const ended = all.filter(isInMaintenance);
+		await runForEach(ended, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, false));
+
+		const result = ended.length > 0 ? `Maintenance ended for ${subject}.` : `No maintenance of ${subject} was ended.`;
+		notify(result + describeNodeMaintenance(all));
 	} catch (error) {
-		notify(describeError(error));
+		notify(describeFailedAction(error));
 	}
+}
+
+/** Names the nodes whose own maintenance keeps some of the instances out of service. */
+function describeNodeMaintenance(instances: readonly Instance[]): string {
+	const nodes = [...new Set(instances.filter(isNodeInMaintenance).map(({ Node }) => Node.Node))];
+	if (nodes.length === 0) return "";
+
+	const subject = nodes.length === 1 ? `node ${nodes[0]} is` : `nodes ${listNames(nodes)} are`;
+	return ` The ${subject} in maintenance, so the instances there stay out of service until you end that under Nodes.`;
 }
 
 /** Actions for one instance. `children` are placed before the Deregister button. */
@@ -142,7 +149,6 @@ export function InstanceActions({
 	const { Service: service, Node: node, Checks: checks } = instance;
 	const denial = serviceWriteDenial(service.Service);
 	const name = instanceName(instance);
-	const isNodeInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
 	const agent = agentStatus(checks);
 
 	return (
@@ -177,7 +183,7 @@ export function InstanceActions({
 			<Button isSmall isDanger denial={denial} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
 				Deregister…
 			</Button>
-			{isNodeInMaintenance && <span class="quiet">The whole node {node.Node} is in maintenance.</span>}
+			{isNodeInMaintenance(instance) && <span class="quiet">The whole node {node.Node} is in maintenance.</span>}
 		</>
 	);
 }
@@ -199,7 +205,7 @@ function askForInstanceMaintenance(instance: Instance): void {
 		),
 		field: { label: "Reason" },
 		verb: "Start maintenance",
-		run: (reason) => startMaintenance([instance], reason, name),
+		run: (reason) => startAndReport([toTarget(instance)], name, reason),
 	});
 }
 
@@ -221,8 +227,9 @@ function confirmDrain(instance: Instance): void {
 		field: { label: "Drain timeout", initial: "10s" },
 		verb: "Drain",
 		run: async (time) => {
-			await drain(node, id, time);
-			notify(`${name} is draining.`, () => setMaintenance(node, id, false));
+			const { count, undo } = await startMaintenance([toTarget(instance)], () => drain(node, id, time));
+			if (count === 0) notify(`Nothing changed, because ${name} is already in maintenance.`);
+			else notify(`${name} is draining.`, undo);
 		},
 	});
 }
@@ -233,7 +240,7 @@ function askToDeregister(instance: Instance): void {
 	const name = instanceName(instance);
 	// The effect depends on the status of the node's agent.
 	const effects = {
-		alive: `Removes ${name} and its checks from the agent on ${node}. The instance can be registered again.`,
+		alive: `Removes ${name} and its checks from the agent on ${node}. If a configuration file defines it, remove it there too, or it returns when the agent restarts or reloads. A program that registered it, such as the registrator, may do so again.`,
 		failed: `Removes ${name} from the catalog, because the agent on ${node} has failed. If the agent returns, it registers the instance again.`,
 		none: `Removes ${name} from the catalog. The program that registered it may do so again.`,
 	};

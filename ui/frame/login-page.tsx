@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { loginChoice, readToken } from "../api/login.ts";
-import { describeError, StatusError } from "../api/request.ts";
+import { describeError, isDenial } from "../api/request.ts";
 import { isAnonymous, logIn } from "../api/token.ts";
 import { Command } from "../components/copy.tsx";
 import { Icon, Logo } from "../components/icon.tsx";
@@ -62,9 +62,8 @@ function TokenForm() {
 			logIn(typed, rememberCheckbox.current?.checked === true);
 			loginChoice.value = undefined;
 		} catch (error) {
-			// Every valid token may read its own details, so a 403 means that the token is unknown or was deleted.
-			const isUnknown = error instanceof StatusError && error.status === 403;
-			failure.value = isUnknown ? "This token was not found. It may have expired." : describeError(error);
+			// Every valid token may read its own details, so a denial means that the token is unknown or was deleted.
+			failure.value = isDenial(error) ? "This token was not found. It may have expired." : describeError(error);
 		}
 	};
 

@@ -1,11 +1,15 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { SearchResults } from "../../lib/api/index.ts";
+import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
 import { describeError } from "../api/request.ts";
 import { search } from "../api/search.ts";
+import { routes } from "../api/situation.ts";
 import { Dialog, showDialog } from "../components/dialog.tsx";
+import { linkToKey } from "../pages/keys/link.ts";
 import { linkTo, navigate } from "../router.ts";
 import { sections } from "../sections.ts";
+import { serversService } from "../situation.ts";
 import { type PageAction, pageActions } from "./page-actions.ts";
 
 interface Match {
@@ -18,6 +22,8 @@ interface Match {
 
 /** The search starts once the user has stopped typing for this long. */
 const debounceMs = 100;
+/** Maximum number of matching routes. The agent limits the other kinds. */
+const routesMax = 10;
 
 export function openSearch(): void {
 	// Do not replace an open dialog, because its input would be lost.
@@ -38,7 +44,7 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 
 	const query = text.value.trim();
 	const hasCurrentResults = query === results.value.text;
-	const matches = [...results.value.matches, ...findLocalMatches(query, actions)];
+	const matches = allMatches(query, results.value.matches, actions);
 
 	const choose = (match: Match | undefined) => {
 		if (match === undefined) return;
@@ -64,7 +70,7 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 				results.value = { text: query, matches: [], failure: describeError(error) };
 			}
 
-			if (isEnterPending.current) choose([...results.value.matches, ...findLocalMatches(query, actions)][0]);
+			if (isEnterPending.current) choose(allMatches(query, results.value.matches, actions)[0]);
 			isEnterPending.current = false;
 		}, debounceMs);
 
@@ -129,7 +135,7 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 				// The search field keeps the focus and handles the keyboard, so an option needs only a click handler.
 				// biome-ignore lint/a11y/useFocusableInteractive lint/a11y/useKeyWithClickEvents: see above
 				<div
-					key={`${match.kind}/${match.text}/${match.detail}`}
+					key={index}
 					id={`match-${index}`}
 					role="option"
 					aria-selected={index === position}
@@ -140,6 +146,30 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 			))}
 		</div>
 	);
+}
+
+/** Combines the agent's matches with those that the page knows. Exact matches come first, because Enter opens the first. */
+function allMatches(text: string, found: readonly Match[], actions: readonly PageAction[]): readonly Match[] {
+	const isExact = (match: Match) => Number(match.text.toLowerCase() === text.toLowerCase());
+	return [...found, ...findRoutes(text), ...findLocalMatches(text, actions)].sort((a, b) => isExact(b) - isExact(a));
+}
+
+/** Returns the routes whose addresses contain the text, which may be pasted from a browser's address bar. */
+function findRoutes(text: string): readonly Match[] {
+	const address = text.toLowerCase().replace(/^https?:\/\/|\/$/g, "");
+	if (address === "") return [];
+
+	const matching = routes.value.filter(({ route }) => route.Address.toLowerCase().includes(address));
+	return matching.slice(0, routesMax).map(({ route }) => ({
+		kind: "Route",
+		text: route.Address,
+		detail: `to ${route.Service}`,
+		target: withFilter(linkTo("routes"), route.Address),
+	}));
+}
+
+function withFilter(url: string, filter: string): string {
+	return `${url}?filter=${encodeURIComponent(filter)}`;
 }
 
 /** Returns the pages and actions whose names contain the text. */
@@ -168,15 +198,18 @@ function toMatches(results: SearchResults): readonly Match[] {
 	const all: readonly (Match & { readonly section: string })[] = [
 		...Services.map(({ Name }) => createMatch("Service", Name, "", "services", Name)),
 		...Nodes.map(({ Node, Address }) => createMatch("Node", Node, Address, "nodes", Node)),
-		...Instances.map(({ ID, Service, Node, Address }) => ({
-			...createMatch("Instance", ID, `${Address} on ${Node}`, "services", Service),
-			target: `${linkTo("services", Service)}?filter=${encodeURIComponent(ID)}`,
-		})),
-		...Keys.map((key) => createMatch("Key", key, "", "kv", key.split("/"))),
+		...Instances.filter(({ Service }) => Service !== serversService).map((instance) => {
+			const name = shortInstanceName(instance);
+			return {
+				...createMatch("Instance", name, `${instance.Service} at ${instance.Address}`, "services", []),
+				target: withFilter(linkTo("services", instance.Service), name),
+			};
+		}),
+		...Keys.map((key) => ({ ...createMatch("Key", key, "", "kv", []), target: linkToKey(key) })),
 		...Queries.map(({ ID, Name }) => createMatch("Query", Name || ID, "", "queries", ID)),
 		...Sessions.map(({ ID, Name, Node }) => ({
 			...createMatch("Session", Name || ID, `${ID.slice(0, 8)} on ${Node}`, "locks", []),
-			target: `${linkTo("locks")}?filter=${encodeURIComponent(ID)}`,
+			target: withFilter(linkTo("locks"), ID),
 		})),
 	];
 

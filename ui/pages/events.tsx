@@ -1,7 +1,8 @@
 import { useSignal } from "@preact/signals";
 import type { UserEvent } from "../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
-import { denialFor } from "../api/permissions.ts";
+import { denialBeforeName, describeMissing } from "../api/permissions.ts";
+import { isDenial } from "../api/request.ts";
 import { fireEvent, readUserEvents } from "../api/user-events.ts";
 import { Button } from "../components/button.tsx";
 import { SearchField } from "../components/choices.tsx";
@@ -17,7 +18,7 @@ import { settings } from "../settings.ts";
 const filterHint = "Regular expression. Agents that do not match ignore the event.";
 const fields: readonly Field[] = [
 	{ name: "name", label: "Name", isRequired: true },
-	{ name: "payload", label: "Payload", hint: "Up to 512 bytes, including the name." },
+	{ name: "payload", label: "Payload", hint: "About 400 bytes. A long name or filters leave less room." },
 	{ name: "node", label: "Nodes", hint: filterHint },
 	{ name: "service", label: "Services", hint: filterHint },
 	{ name: "tag", label: "Service tags", hint: filterHint },
@@ -36,7 +37,7 @@ export function EventsPage() {
 		<>
 			<Title text="Events" about="This agent keeps the latest 256 events until it stops.">
 				<SearchField label="Filter by name or payload" />
-				<Button shortcut="n" denial={denialFor({ Resource: "event", Access: "write" }).value} onClick={toggleForm}>
+				<Button shortcut="n" denial={denialBeforeName} onClick={toggleForm}>
 					Fire an event…
 				</Button>
 			</Title>
@@ -71,8 +72,17 @@ function NewEventForm({ close }: { readonly close: () => void }) {
 			<Form
 				fields={fields}
 				verb="Fire"
-				run={async ({ name = "", payload = "", node = "", service = "", tag = "" }) => {
-					await fireEvent({ name, payload, node, service, tag });
+				run={async ({ name: typed = "", payload = "", node = "", service = "", tag = "" }) => {
+					const name = typed.trim();
+					if (name === "") throw new Error("Type a name.");
+
+					await fireEvent({ name, payload, node, service, tag }).catch((error: unknown) => {
+						// This denial has Consul's text, which does not name the permission.
+						throw isDenial(error) && error.message.endsWith("Permission denied")
+							? new Error(describeMissing({ Resource: "event", Access: "write", Segment: name }))
+							: error;
+					});
+
 					const { datacenter } = currentPage.peek();
 					notify(
 						datacenter === settings.datacenter
@@ -91,7 +101,7 @@ function NewEventForm({ close }: { readonly close: () => void }) {
 function EventTable({ events }: { readonly events: readonly UserEvent[] }) {
 	const rows = events
 		.map((event) => ({ event, payload: decodePayload(event) }))
-		.filter(({ event, payload }) => matchesFilter(event.Name, payload));
+		.filter(({ event, payload }) => matchesFilter(event.Name, event.ID, payload, describeFilters(event)));
 	if (rows.length === 0) return <NoMatches />;
 
 	return (

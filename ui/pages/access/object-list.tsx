@@ -36,7 +36,7 @@ function ObjectTable({ objects, kind, path }: ObjectListProps & { readonly objec
 			// A token has no name, so its description serves as one, and its second column shows its ID instead.
 			return { id, name: name || about || id, about: name ? about : id, permissions: describeGrants(object) };
 		})
-		.filter(({ name, about, permissions }) => matchesFilter(name, about, permissions))
+		.filter(({ id, name, about, permissions }) => matchesFilter(id, name, about, permissions))
 		.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 	if (rows.length === 0) return <NoMatches />;
 

@@ -4,12 +4,14 @@ import {
 	aclObjectId,
 	deleteAclObject,
 	type Editable,
+	findEditable,
 	type Kind,
 	readEditable,
 	readSecret,
 	saveAclObject,
 } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
+import { tokenId } from "../../api/login.ts";
 import { denialFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
@@ -30,9 +32,11 @@ interface ObjectPageProps {
 	readonly list: string;
 }
 
+const ownTokenDenial = "You are logged in with this token. Log in with another one to delete it.";
+
 /** Shows a token, policy or role, with a form to edit it. */
 export function ObjectPage({ kind, id, list }: ObjectPageProps) {
-	const live = useLive((signal) => readEditable(kind, id, signal)).value;
+	const live = useLive((signal) => findEditable(kind, id, signal)).value;
 	const denial = denialFor({ Resource: "acl", Access: "write" }).value;
 	const object = live.value?.object;
 	const name = object?.Name || object?.Description || id;
@@ -43,20 +47,28 @@ export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 				text={name ?? `New ${kind}`}
 				before={<a href={linkTo("acls", list)}>{list[0]?.toUpperCase() + list.slice(1)}</a>}
 			>
-				{id !== undefined && (
-					<Button isDanger denial={denial} onClick={() => confirmDelete(kind, id, name ?? id, list)}>
+				{id !== undefined && live.value !== null && (
+					<Button
+						isDanger
+						denial={denial ?? (id === tokenId.value ? ownTokenDenial : undefined)}
+						onClick={() => confirmDelete(kind, id, name ?? id, list)}
+					>
 						Delete…
 					</Button>
 				)}
 			</Title>
 			<Loaded live={live}>
-				{(editable) => (
-					<>
-						{kind === "token" && editable.object !== undefined && <TokenCard token={editable.object} />}
-						<DefinitionCard kind={kind} id={id} list={list} editable={editable} denial={denial} />
-						{kind === "token" && id !== undefined && <Explain accessorId={id} />}
-					</>
-				)}
+				{(editable) =>
+					editable === null ? (
+						<p class="empty">This {kind} does not exist. It may have been deleted.</p>
+					) : (
+						<>
+							{kind === "token" && editable.object !== undefined && <TokenCard token={editable.object} />}
+							<DefinitionCard kind={kind} id={id} list={list} editable={editable} denial={denial} />
+							{kind === "token" && id !== undefined && <Explain accessorId={id} />}
+						</>
+					)
+				}
 			</Loaded>
 		</>
 	);
@@ -125,7 +137,7 @@ const deletionEffects: Readonly<Record<Kind, string>> = {
 function confirmDelete(kind: Kind, id: string, name: string, list: string): void {
 	confirmAction({
 		title: `Delete ${name}`,
-		effect: deletionEffects[kind],
+		effect: `${deletionEffects[kind]} This cannot be undone.`,
 		verb: "Delete",
 		run: async () => {
 			await deleteAclObject(kind, id);

@@ -4,7 +4,7 @@ import type { KvPage, KvPageEntry } from "../../../lib/api/index.ts";
 import { baseName } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
-import { denialFor } from "../../api/permissions.ts";
+import { denialBeforeName, denialFor } from "../../api/permissions.ts";
 import { describeError } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Menu } from "../../components/menu.tsx";
@@ -55,12 +55,12 @@ function FolderActions({ name, create }: { readonly name: string; readonly creat
 	const denial = denialFor({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
 		<>
-			<Button isPrimary shortcut="n" denial={denial} onClick={create}>
+			<Button isPrimary shortcut="n" denial={denialBeforeName} onClick={create}>
 				New key
 			</Button>
 			<Menu text="More">
 				{name !== "" && <MoveActions name={name} denial={denial} />}
-				<Button denial={denial} onClick={withActions(({ promptForImport }) => promptForImport(name))}>
+				<Button denial={denialBeforeName} onClick={withActions(({ promptForImport }) => promptForImport(name))}>
 					Import
 				</Button>
 				<Button onClick={withActions(({ downloadKeys }) => downloadKeys([name]))}>Export</Button>

@@ -1,6 +1,7 @@
-import { type Signal, useSignal } from "@preact/signals";
+import type { Signal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readHistory } from "../../api/keys.ts";
+import { useRead } from "../../api/live.ts";
 import { denialFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { countChanges } from "../../components/changed-lines.ts";
@@ -11,44 +12,41 @@ import { formatTime } from "../../components/time.tsx";
 import { withActions } from "./actions.ts";
 import { displayText } from "./text.ts";
 
-/** Reads the revisions of a key, newest first, and rereads them when the key's index changes. */
-export function useHistory(name: string, index: number | undefined): Signal<readonly Revision[]> {
-	const revisions = useSignal<readonly Revision[]>([]);
-
-	useEffect(() => {
-		const controller = new AbortController();
-		readHistory(name, controller.signal).then(
-			(loaded) => {
-				revisions.value = loaded;
-			},
-			() => {
-				// The page already reports that the agent is unreachable. The history is reread on the next change.
-			},
-		);
-		return () => controller.abort();
-	}, [index]);
-
-	return revisions;
+/**
+ * Reads the revisions of a key, newest first, and rereads them when the key's index changes. `isCurrent` is false until
+ * they have been read for this index.
+ */
+export function useHistory(name: string, index: number | undefined) {
+	const loaded = useRead(async (signal) => ({ index, revisions: await readHistory(name, signal) }), [index]);
+	return { revisions: loaded?.revisions ?? [], isCurrent: loaded !== undefined && loaded.index === index };
 }
 
 interface HistoryProps {
 	readonly revisions: readonly Revision[];
 	/** The index of the selected revision, which is compared with the one before it. Undefined if none is selected. */
 	readonly selected: Signal<number | undefined>;
+	readonly current: KeyValue | null;
+	/** Whether the revisions were read for the current value. */
+	readonly isCurrent: boolean;
 }
 
 /** Shows who changed the key, and when. */
-export function History({ revisions, selected }: HistoryProps) {
+export function History({ revisions, selected, current, isCurrent }: HistoryProps) {
 	const toggle = (index: number) => () => {
 		selected.value = selected.value === index ? undefined : index;
 	};
 
 	return (
 		<Section title="History">
-			{revisions.length === 0 && (
+			{revisions.length === 0 && isCurrent && (
 				<p class="empty">
 					<span>
-						No changes are stored for this key. Set <code>kv_history</code> on the agent to keep them.
+						No changes are stored for this key.{" "}
+						{current !== null && (
+							<>
+								Either <code>kv_history</code> does not cover it, or its last change is older than the history.
+							</>
+						)}
 					</span>
 				</p>
 			)}
@@ -60,7 +58,8 @@ export function History({ revisions, selected }: HistoryProps) {
 								<b>{revisionTime(revision)}</b> <span class="quiet">{revision.Author}</span>
 							</span>
 							<span class="quiet">
-								{summarizeRevision(revision, revisions[position + 1])} {revision.Note && <b>“{revision.Note}”</b>}
+								{summarizeRevision(revision, revisions[position + 1], current)}{" "}
+								{revision.Note && <b>“{revision.Note}”</b>}
 							</span>
 							<button
 								type="button"
@@ -85,12 +84,18 @@ function revisionTime({ Time: time }: Revision): string {
 	return Date.parse(time) > 0 ? formatTime(time) : "an unknown time";
 }
 
-function summarizeRevision(revision: Revision, before: Revision | undefined): string {
+function summarizeRevision(revision: Revision, before: Revision | undefined, current: KeyValue | null): string {
 	if (revision.Deleted) return "Deleted";
 	if (before?.Deleted) return "Recreated";
-	if (before === undefined) return "First stored value";
+	if (before === undefined) return describeOldest(revision, current);
 	const lines = countChanges(displayText(before.bytes), displayText(revision.bytes));
 	return lines === "" ? "Same value" : `Lines ${lines}`;
+}
+
+/** Describes the oldest revision. Only a key that has existed ever since shows whether there were earlier values. */
+function describeOldest({ Index: index }: Revision, current: KeyValue | null): string {
+	if (current === null || current.createdAt > index) return "Oldest stored value";
+	return current.createdAt === index ? "Created" : "Older values were dropped";
 }
 
 interface ComparisonProps {
@@ -131,6 +136,9 @@ function SelectedRevision({ revision, before, selected, current }: ShownRevision
 				Change at {revisionTime(revision)}
 				{revision.Author && ` by ${revision.Author}`}
 			</h2>
+			{before === undefined && revision.Index !== current?.createdAt && (
+				<p class="quiet">No earlier value is stored, so all lines appear as new.</p>
+			)}
 			<Diff before={displayText(before?.bytes ?? new Uint8Array())} after={displayText(revision.bytes)} />
 			<p class="actions">
 				{!revision.Deleted && revision.Index !== current?.index && (

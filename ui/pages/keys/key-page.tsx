@@ -32,8 +32,10 @@ const editedUrls = new Set<string>();
 /** Shows the value of a key and its history. */
 export function KeyPage({ name }: { readonly name: string }) {
 	const live = useLive((signal) => readKey(name, signal)).value;
-	const revisions = useHistory(name, live.value?.index).value;
+	const { revisions, isCurrent } = useHistory(name, live.value?.index);
 	const selected = useSignal<number | undefined>(undefined);
+	// Later writes can push the selected revision out of the history.
+	const isComparing = revisions.some(({ Index: index }) => index === selected.value);
 
 	const url = linkToKey(name);
 	const isEditing = useSignal(editedUrls.has(url));
@@ -51,6 +53,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 		try {
 			openEditor ??= (await import("./editor/text-editor.ts")).openTextEditor;
 			editedUrls.add(url);
+			selected.value = undefined;
 			isRevealed.value = true;
 			isEditing.value = true;
 		} catch {
@@ -74,13 +77,12 @@ export function KeyPage({ name }: { readonly name: string }) {
 				{() => (
 					<>
 						{current !== null && <KeyFacts value={current} latest={revisions[0]} />}
+						<Comparison revisions={revisions} selected={selected} current={current} />
 						{isEditing.value && openEditor !== undefined ? (
 							<Section title="Value">
 								<EditKey name={name} current={current} close={close} openEditor={openEditor} />
 							</Section>
-						) : selected.value !== undefined ? (
-							<Comparison revisions={revisions} selected={selected} current={current} />
-						) : (
+						) : isComparing ? undefined : (
 							<CurrentValue
 								value={lastValue.current}
 								isDeleted={current === null}
@@ -88,7 +90,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 								toggle={toggle}
 							/>
 						)}
-						<History revisions={revisions} selected={selected} />
+						<History revisions={revisions} selected={selected} current={current} isCurrent={isCurrent} />
 						<Section title="Used by">
 							<UsedBy of={{ key: name }} />
 						</Section>

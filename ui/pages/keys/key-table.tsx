@@ -18,7 +18,7 @@ interface KeyTableProps {
 	readonly entries: readonly KvPageEntry[];
 	/** Returns the text of an entry's link. */
 	readonly label: (name: string) => string;
-	/** Shown below the last row. */
+	/** Shown below the last row, if more names exist. */
 	readonly more: ComponentChildren;
 }
 
@@ -36,7 +36,12 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 			class="compact"
 			rows={entries}
 			rowKey={({ Name: name }) => name}
-			actions={(selected) => <SelectionActions names={selected.map(({ Name: name }) => name)} />}
+			actions={(selected) => (
+				<>
+					{more && <span>More names exist than the {entries.length.toLocaleString("en")} that are listed.</span>}
+					<SelectionActions names={selected.map(({ Name: name }) => name)} />
+				</>
+			)}
 			columns={[
 				{
 					label: "Name",
@@ -107,9 +112,15 @@ function ValueLine({ name, index }: { readonly name: string; readonly index: num
 	return <>{content}</>;
 }
 
+/** Maximum number of selected names whose permissions decide whether the button is enabled. */
+const checkedNamesMax = 64;
+
 function SelectionActions({ names }: { readonly names: readonly string[] }) {
-	// Check only the first name here. The agent checks all of them when they are deleted.
-	const denial = denialFor({ Resource: "key", Access: "write", Segment: names[0] ?? "" }).value;
+	// The agent checks all names for the preview of the deletion.
+	const denial = names
+		.slice(0, checkedNamesMax)
+		.map((name) => denialFor({ Resource: "key", Access: "write", Segment: name }).value)
+		.find((reason) => reason !== undefined);
 	return (
 		<>
 			<Button onClick={withActions(({ downloadKeys }) => downloadKeys(names))}>Export</Button>

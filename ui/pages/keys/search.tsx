@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import type { KvPageEntry } from "../../../lib/api/index.ts";
 import { searchKeys } from "../../api/keys.ts";
 import { describeError } from "../../api/request.ts";
@@ -46,14 +46,26 @@ interface SearchResultsProps {
 	readonly isInValues: boolean;
 }
 
-/** Searches all keys and lists the matches. Searches again after each write from this page. */
+/** Searches all keys and lists the matches. Searches again after keys have changed. */
 export function SearchResults({ words, isInValues }: SearchResultsProps) {
 	const state = useSignal(initialState);
 	const targetCount = useSignal(pageSize);
 
+	// A running search ends first, so that frequent writes cannot keep it from ever ending.
+	const isRunning = useRef(false);
+	const searchedWriteCount = useRef(0);
+	if (!isRunning.current) searchedWriteCount.current = writeCount.value;
+	const lastQuery = useRef("");
+
 	useEffect(() => {
 		const controller = new AbortController();
-		state.value = { ...state.peek(), isSearching: true };
+		isRunning.current = true;
+
+		// A repeated search leaves the page as it is until it is complete.
+		const query = `${isInValues} ${targetCount.value} ${words}`;
+		const isRepeated = query === lastQuery.current;
+		lastQuery.current = query;
+		if (!isRepeated) state.value = { ...state.peek(), isSearching: true };
 
 		const search = async () => {
 			let result = initialState;
@@ -64,11 +76,13 @@ export function SearchResults({ words, isInValues }: SearchResultsProps) {
 					const options = { isInValues, after: result.next, limit: pageSize };
 					const page = await searchKeys("", words, options, controller.signal);
 					result = { ...initialState, entries: [...result.entries, ...page.Entries], next: page.Next };
-					state.value = result;
+					if (!isRepeated) state.value = result;
 				} while (result.next !== null && result.entries.length < targetCount.value);
+				isRunning.current = false;
 				state.value = { ...result, isSearching: false };
 			} catch (error) {
 				if (controller.signal.aborted) return;
+				isRunning.current = false;
 				const failure = describeError(error);
 				state.value = { ...result, isSearching: false, failure };
 			}
@@ -79,7 +93,7 @@ export function SearchResults({ words, isInValues }: SearchResultsProps) {
 			clearTimeout(timer);
 			controller.abort();
 		};
-	}, [words, isInValues, targetCount.value, writeCount.value]);
+	}, [words, isInValues, targetCount.value, searchedWriteCount.current]);
 
 	const { entries, next, isSearching, failure } = state.value;
 	const showMore = () => {

@@ -11,5 +11,5 @@ it("shows other values in hex", () => {
 	expect(displayText(new Uint8Array([0xff, 0x41, 0x0a]))).toBe(
 		"000000  ff 41 0a                                         .A.",
 	);
-	expect(hexDump(new Uint8Array(5_000)).split("\n").at(-1)).toBe("… and 904 more bytes");
+	expect(hexDump(new Uint8Array(5_000)).split("\n").at(-1)).toBe("… and 904 more bytes (checksum 7d026765)");
 });

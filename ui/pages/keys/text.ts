@@ -28,6 +28,14 @@ export function hexDump(bytes: Uint8Array): string {
 		lines.push(`${offset.toString(16).padStart(6, "0")}  ${hex.padEnd(47)}  ${ascii}`);
 	}
 
-	if (bytes.length > hexBytesMax) lines.push(`… and ${bytes.length - hexBytesMax} more bytes`);
+	// The checksum lets a comparison of two dumps show a difference in the part that they leave out.
+	const rest = bytes.subarray(hexBytesMax);
+	if (rest.length > 0) lines.push(`… and ${rest.length} more bytes (checksum ${checksum(rest)})`);
 	return lines.join("\n");
+}
+
+/** Returns the 32-bit FNV-1a hash in hex. */
+function checksum(bytes: Uint8Array): string {
+	const hash = bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193), 0x811c9dc5);
+	return (hash >>> 0).toString(16).padStart(8, "0");
 }

@@ -1,15 +1,16 @@
 import { signal, useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { KvPage } from "../../../lib/api/index.ts";
+import { usePolled } from "../../api/consumers.ts";
 import { baseName, isFolder } from "../../api/key-names.ts";
-import { readFolder } from "../../api/keys.ts";
+import { readFolder, readKeysIndex } from "../../api/keys.ts";
 import { Icon } from "../../components/icon.tsx";
 import { linkToKey } from "./link.ts";
 
 /** Maximum number of names that the tree shows per folder. The folder's page shows them all. */
 const namesMax = 200;
 
-/** Counts the writes made from this tab. The tree and the search results are reread whenever it changes. */
+/** Counts the writes that this tab has made or noticed. The tree and the search results are reread when it changes. */
 export const writeCount = signal(0);
 
 /** Reloads the tree and the search results after a write. */
@@ -25,6 +26,12 @@ const expandedByUser = signal<Readonly<Record<string, boolean>>>({});
  * expanded. The contents of a folder are read only when it is expanded.
  */
 export function Tree({ current }: { readonly current: string }) {
+	// This polls, because a stream would take one more of the browser's six connections.
+	const { value: index } = usePolled(readKeysIndex);
+	useEffect(() => {
+		if (index !== undefined) refreshTree();
+	}, [index]);
+
 	return (
 		<section class="tree" aria-label="Folders">
 			<Branch folder="" current={current} />

@@ -1,5 +1,5 @@
 import type { PreparedQuery } from "../../../lib/api/index.ts";
-import { denialFor } from "../../api/permissions.ts";
+import { denialBeforeName, denialFor } from "../../api/permissions.ts";
 import { deleteQuery, saveQuery } from "../../api/queries.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
@@ -13,7 +13,8 @@ import { QueryTester } from "./query-tester.tsx";
 /** Shows a query's definition, and lets the user edit and test it. Without a query, shows the form for a new one. */
 export function QueryPage({ query }: { readonly query: PreparedQuery | undefined }) {
 	const name = query?.Name ?? "";
-	const denial = denialFor({ Resource: "query", Access: "write", Segment: name }).value;
+	const denial =
+		query === undefined ? denialBeforeName : denialFor({ Resource: "query", Access: "write", Segment: name }).value;
 
 	return (
 		<>

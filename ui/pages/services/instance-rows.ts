@@ -51,7 +51,13 @@ export function buildLostRows(server: LostServerInfo, changes: readonly Timeline
 	});
 }
 
-export function instanceAddress({ Node: node, Service: service }: BriefEntry): string {
+export function instanceAddress({
+	Node: node,
+	Service: service,
+}: {
+	readonly Node: Pick<BriefEntry["Node"], "Address">;
+	readonly Service: Pick<BriefEntry["Service"], "Address" | "Port" | "SocketPath">;
+}): string {
 	if (service.SocketPath) return service.SocketPath;
 	const host = service.Address || node.Address;
 	// The API omits port 0.

@@ -1,9 +1,10 @@
-import { useServiceSearchTexts } from "../../api/catalog.ts";
+import { useSignal } from "@preact/signals";
+import { notLoaded } from "../../api/live.ts";
 import { liveServices, routes, services } from "../../api/situation.ts";
 import { isAnonymous } from "../../api/token.ts";
 import { Command, CopyJson } from "../../components/copy.tsx";
 import { renderTags } from "../../components/facts.tsx";
-import { FilterBar } from "../../components/filter.tsx";
+import { applyFilter, currentFilter, FilterBar } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { SelectedServicesActions } from "../../components/service-actions.tsx";
@@ -14,6 +15,7 @@ import { getParameter, linkTo } from "../../router.ts";
 import type { ServiceState } from "../../situation.ts";
 import { RouteLink } from "../routes/route-link.tsx";
 import { summarizeStates } from "../summary.ts";
+import { type SearchTexts, SearchTextsLoader } from "./search-texts.ts";
 
 interface Row extends ServiceState {
 	readonly tags: readonly string[];
@@ -27,24 +29,33 @@ interface Row extends ServiceState {
 export function ServicesPage() {
 	const live = liveServices.value;
 	const isFiltered = getParameter("filter") !== "";
-	const searchTexts = useServiceSearchTexts(isFiltered);
+	const searchTexts = useSignal<SearchTexts>(notLoaded);
 
 	// The routes are reversed so that the first route of each service wins in the map.
 	const served = routes.value.filter(({ route }) => route.State !== "refused").reverse();
 	const addresses = new Map(served.map(({ route }) => [route.Service, route.Address]));
+	const routeTexts = new Map<string, string>();
+	for (const { route } of served)
+		routeTexts.set(route.Service, `${routeTexts.get(route.Service) ?? ""}\n${route.Address}`);
 
 	const rows = services.value.map(({ name, state, health, reason, changedAt, summary }): Row => {
 		const [tags, address] = [summary?.Tags ?? [], addresses.get(name)];
-		const texts = isFiltered ? [[name, address, ...tags].join("\n").toLowerCase(), searchTexts?.get(name) ?? ""] : [];
+		const ownText = [name, ...tags, routeTexts.get(name)].join("\n").toLowerCase();
+		const texts = [ownText, searchTexts.value.value?.get(name) ?? ""];
 		return { name, state, health, reason, changedAt, summary, tags, address, texts };
 	});
 
+	// Without the search texts, it is unknown whether really nothing matches.
+	const isUndecided =
+		isFiltered && searchTexts.value.value === undefined && applyFilter(rows, currentFilter()).length === 0;
+
 	return (
 		<>
+			{isFiltered && <SearchTextsLoader texts={searchTexts} />}
 			<Title text="Services" about={summarizeStates(rows, "service")}>
 				<FilterBar label="Filter by name, tag, node or metadata" rows={rows} hasTimes />
 			</Title>
-			<Loaded live={live}>
+			<Loaded<unknown> live={isUndecided ? searchTexts.value : live}>
 				{() =>
 					// Do not claim that no services exist if ACLs may be hiding them.
 					rows.length > 0 ? (

@@ -113,7 +113,8 @@ test.each([
 	[4_097, "app/", true],
 ])("deleting %i keys asks to type %s, and warns that it is final: %s", async (count, typed, isFinal) => {
 	const Deleted = Array.from({ length: count }, (_, at) => `app/${at}`);
-	const requests = stubAgent(() => ({ ...noChanges, Index: 9, Deleted }));
+	const Preview = { ID: "8-1", Locked: [], ...(isFinal && { UndoObstacle: "size" }) };
+	const requests = stubAgent(() => ({ ...noChanges, Index: 9, Deleted, Preview }));
 	const dryRuns = () => requests.map(({ url }) => url.searchParams.has("dry"));
 
 	await actions.confirmDelete(["app/"]);
@@ -122,5 +123,6 @@ test.each([
 
 	await dialog().run("");
 	expect(dryRuns()).toEqual([true, false]);
+	expect(requests[1]?.url.searchParams.get("preview")).toBe(Preview.ID);
 	expect(notice().endsWith("Undo")).toBe(!isFinal);
 });

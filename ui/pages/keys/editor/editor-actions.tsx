@@ -1,4 +1,3 @@
-import type { KvChanges } from "../../../../lib/api/index.ts";
 import { baseName, isFolder, parentFolder } from "../../../api/key-names.ts";
 import {
 	type BulkOptions,
@@ -6,75 +5,56 @@ import {
 	deleteKey,
 	deleteKeys,
 	exportKeys,
-	getAuthor,
 	importKeys,
 	type KeyValue,
 	type NewValue,
 	type Revision,
 	readHistory,
 	readKey,
-	setAuthor,
+	sameBytes,
+	saveKey,
 	undoChange,
 	writeKey,
-	writtenKeysMax,
 } from "../../../api/keys.ts";
-import { type Action, confirmAction } from "../../../components/action.tsx";
+import { StatusError } from "../../../api/request.ts";
+import { confirmAction } from "../../../components/action.tsx";
 import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
 import { UsedBy } from "../../../components/used-by.tsx";
 import { navigate } from "../../../router.ts";
-import { settings } from "../../../settings.ts";
 import { linkToKey } from "../link.ts";
 import { displayText } from "../text.ts";
 import { refreshTree } from "../tree.tsx";
+import { Author } from "./author.tsx";
+import { listedNamesMax, previewChange } from "./previewed-change.tsx";
 
-/** If a deletion affects more keys than this, the user must type the name of the first selected entry to confirm. */
-const keysWithoutTypingMax = 100;
-/** Maximum number of names that a dialog lists. */
-const listedNamesMax = 5;
 const timeoutMs = 10_000;
-/**
- * Maximum size of a file that the user can upload or import. It only protects the browser, because the agent's default
- * limits are lower.
- */
-const fileBytesMax = 16 * 1024 ** 2;
+/** Maximum size of a file to upload. It only protects the browser, because the agent's default limit is lower. */
+const uploadBytesMax = 16 * 1024 ** 2;
+/** The agent's limit for the body of a request. */
+const importBytesMax = 4 * 1024 ** 2;
 
 const noteField = { label: "Note" };
 
 /**
- * A field for the author name that is stored with the change. It is hidden if ACLs are enabled, because the token's
- * description is stored instead.
+ * Shows a notice after a write to one key. The notice offers to undo the write, unless it changed nothing, someone else
+ * has written the key since, or the history lacks the previous value.
  */
-export function Author() {
-	if (settings.acls) return null;
-	return (
-		<label>
-			Your name
-			<input
-				autocomplete="name"
-				defaultValue={getAuthor()}
-				onInput={({ currentTarget }) => setAuthor(currentTarget.value)}
-			/>
-		</label>
-	);
-}
-
-/**
- * Shows a notice after a write to one key. The notice offers to undo the write, unless it changed nothing or someone
- * else has written the key since.
- */
-export async function reportWrite(text: string, { key, bytes, index }: NewValue): Promise<void> {
+export async function reportWrite(text: string, written: NewValue): Promise<void> {
 	refreshTree();
 
-	// Read the key back to learn the index of the write, which is needed to undo it. If the read fails, the write is
-	// still reported, but cannot be undone.
-	const value = await readKey(key, AbortSignal.timeout(timeoutMs)).then(
-		(read) => read.value,
-		() => null,
-	);
+	// If a request fails here, the write is still reported, but cannot be undone.
+	const index = await findUndoableIndex(written).catch(() => undefined);
+	notify(text, index === undefined ? undefined : () => undo(index));
+}
 
-	const isOurWrite = value !== null && value.index !== index && displayText(value.bytes) === displayText(bytes);
-	notify(text, isOurWrite ? () => undo(value.index) : undefined);
+/** Reads a key back to learn the index of the write, and asks the servers whether they could undo it. */
+async function findUndoableIndex({ key, bytes, index }: NewValue): Promise<number | undefined> {
+	const { value } = await readKey(key, AbortSignal.timeout(timeoutMs));
+	if (value === null || value.index === index || !sameBytes(value.bytes, bytes)) return undefined;
+
+	await undoChange(value.index, { dry: true });
+	return value.index;
 }
 
 async function undo(index: number): Promise<void> {
@@ -82,29 +62,9 @@ async function undo(index: number): Promise<void> {
 	refreshTree();
 }
 
-/** Shows a notice that counts the keys that a bulk change affected, and offers to undo the change if possible. */
-function reportChanges({ Index: index, New: created, Changed: changed, Deleted: deleted }: KvChanges): void {
-	refreshTree();
-
-	const outcomes = [
-		["created", created],
-		["overwritten", changed],
-		["deleted", deleted],
-	] as const;
-	const texts = outcomes.filter(([, names]) => names.length > 0).map(([verb, names]) => `${countKeys(names)} ${verb}`);
-
-	// The index is 0 if nothing was written.
-	const canUndo = index !== 0 && deleted.length <= writtenKeysMax;
-	notify(`${texts.join(", ") || "Nothing changed"}.`, canUndo ? () => undo(index) : undefined);
-}
-
-function countKeys({ length: count }: readonly string[]): string {
-	return count === 1 ? "1 key" : `${count.toLocaleString()} keys`;
-}
-
-/** Writes a value. Throws if the key has changed since the page read it. */
+/** Writes a value. Throws if the key has changed to another value since the page read it. */
 async function writeIfUnchanged(value: NewValue, note: string): Promise<void> {
-	if (!(await writeKey(value, note))) throw conflictError();
+	if (!(await saveKey(value, note))) throw conflictError();
 }
 
 function conflictError(): Error {
@@ -147,13 +107,15 @@ export function promptForCopy(from: string, isMove: boolean): void {
 			const to = resolveNewName(from, typed);
 			if (to === from || typed === "") throw new Error("Type another name.");
 
-			const copy = (options: BulkOptions) => copyKeys(from, to, { move: isMove, ...options });
-			const preview = await copy({ dry: true, overwrite: true });
-
-			confirmChanges({ title: `${verb} ${from} to ${to}`, verb, effect: "" }, preview, async (overwrite) => {
-				const changes = await copy({ overwrite });
-				navigate(linkToKey(to));
-				return changes;
+			await previewChange({
+				title: `${verb} ${from} to ${to}`,
+				verb,
+				effect: "",
+				send: (options) => copyKeys(from, to, { move: isMove, ...options }),
+				onDone: () => navigate(linkToKey(to)),
+				onUndone: () => {
+					if (location.href === linkToKey(to)) navigate(linkToKey(from));
+				},
 			});
 		},
 	});
@@ -168,76 +130,21 @@ function resolveNewName(from: string, typed: string): string {
 	return isFolder(from) ? `${typed}/` : typed + baseName(from);
 }
 
-/**
- * Shows a preview of the changes, and applies them once the user confirms. `run` may overwrite keys only if the preview
- * showed that it would.
- */
-function confirmChanges(
-	{ title, verb, typed, effect }: Omit<Action, "run">,
-	preview: KvChanges,
-	run: (overwrite: boolean) => Promise<KvChanges>,
-): void {
-	confirmAction({
-		title,
-		verb,
-		typed,
-		effect: (
-			<>
-				<ul>{listEffects(preview)}</ul>
-				{effect}
-				<Author />
-			</>
-		),
-		run: async () => reportChanges(await run(preview.Changed.length > 0)),
-	});
-}
-
-function listEffects({ New: created, Changed: changed, Equal: equal, Deleted: deleted }: KvChanges) {
-	const effects = [
-		["Creates", created],
-		["Overwrites", changed],
-		["Deletes", deleted],
-		["Does not change", equal],
-	] as const;
-	return effects
-		.filter(([, names]) => names.length > 0)
-		.map(([verb, names]) => (
-			<li key={verb}>
-				{verb} {countKeys(names)}
-				<span class="quiet">
-					{" "}
-					{names.slice(0, listedNamesMax).join(", ")}
-					{names.length > listedNamesMax && " …"}
-				</span>
-			</li>
-		));
-}
-
 /** Asks for confirmation, then deletes keys, and folders with everything below them. */
-export async function confirmDelete(names: readonly string[]): Promise<void> {
-	const preview = await deleteKeys(names, { dry: true });
+export function confirmDelete(names: readonly string[]): Promise<void> {
 	const [first = ""] = names;
-	const title = names.length === 1 ? `Delete ${first}` : `Delete ${names.length} entries`;
-	const typed = preview.Deleted.length > keysWithoutTypingMax ? first : undefined;
-
-	const effect = (
-		<>
-			{preview.Deleted.length > writtenKeysMax && (
-				<p class="notice critical">
-					This cannot be undone, because at most {writtenKeysMax.toLocaleString()} keys can be restored. “Export” saves
-					them in a file.
-				</p>
-			)}
-			{names.slice(0, listedNamesMax).map((name) => (
-				<section key={name}>
-					<h3>Used by {names.length > 1 && name}</h3>
-					<UsedBy of={isFolder(name) ? { prefix: name } : { key: name }} />
-				</section>
-			))}
-		</>
-	);
-
-	confirmChanges({ title, verb: "Delete", typed, effect }, preview, () => deleteKeys(names, {}));
+	return previewChange({
+		title: names.length === 1 ? `Delete ${first}` : `Delete ${names.length} entries`,
+		verb: "Delete",
+		typed: first,
+		effect: names.slice(0, listedNamesMax).map((name) => (
+			<section key={name}>
+				<h3>Used by {names.length > 1 && name}</h3>
+				<UsedBy of={isFolder(name) ? { prefix: name } : { key: name }} />
+			</section>
+		)),
+		send: (options) => deleteKeys(names, options),
+	});
 }
 
 /** Shows the difference from an earlier revision, and writes that revision's value once the user confirms. */
@@ -292,6 +199,8 @@ export async function confirmUndo({ key, index, createdAt, bytes }: KeyValue): P
 /** Lets the user choose a file, and replaces a key's value with its content after a confirmation. */
 export async function promptForFile(key: string, current: KeyValue | null): Promise<void> {
 	const file = await pickFile();
+	if (file.size > uploadBytesMax) throw new Error(`${file.name} is larger than ${uploadBytesMax / 1024 ** 2} MiB.`);
+
 	const value = {
 		key,
 		bytes: new Uint8Array(await file.arrayBuffer()),
@@ -322,6 +231,12 @@ export async function promptForFile(key: string, current: KeyValue | null): Prom
 /** Imports the keys of a file that `downloadKeys` or `disco kv export` wrote. */
 export async function promptForImport(folder: string): Promise<void> {
 	const file = await pickFile();
+	const tooLarge = (reason: string, prefix: string) =>
+		new Error(
+			`${reason}. “disco kv import ${prefix && `-prefix ${prefix} `}@${file.name}” loads large files in steps.`,
+		);
+	if (file.size > importBytesMax) throw tooLarge(`${file.name} is too large for one change`, "");
+
 	const exported = await file.text();
 
 	confirmAction({
@@ -329,11 +244,14 @@ export async function promptForImport(folder: string): Promise<void> {
 		effect: <p>You can review the changes before anything is written.</p>,
 		field: { label: "Key prefix", initial: allKeysStartWith(exported, folder) ? "" : folder },
 		verb: "Continue",
-		run: async (prefix) => {
-			const preview = await importKeys(prefix, exported, { dry: true, overwrite: true });
-			confirmChanges({ title: `Import keys from ${file.name}`, verb: "Import", effect: "" }, preview, (overwrite) =>
-				importKeys(prefix, exported, { overwrite }),
-			);
+		run: async (typed) => {
+			// As in `disco kv import`, the prefix is a folder even without its slash.
+			const prefix = isFolder(typed) ? typed : `${typed}/`;
+			const send = (options: BulkOptions) =>
+				importKeys(prefix, exported, options).catch((error: unknown) => {
+					throw error instanceof StatusError && error.status === 413 ? tooLarge(error.message, prefix) : error;
+				});
+			await previewChange({ title: `Import keys from ${file.name}`, verb: "Import", effect: "", send });
 		},
 	});
 }
@@ -346,16 +264,14 @@ function allKeysStartWith(exported: string, folder: string): boolean {
 	return names.every((name) => name.startsWith(folder));
 }
 
-/** Resolves when the user has chosen a file. Fails if it is too large. */
+/** Resolves when the user has chosen a file. */
 function pickFile(): Promise<File> {
-	return new Promise((resolve, reject) => {
+	return new Promise((resolve) => {
 		const input = document.createElement("input");
 		input.type = "file";
 		input.onchange = () => {
 			const file = input.files?.[0];
-			if (file === undefined) return;
-			if (file.size <= fileBytesMax) resolve(file);
-			else reject(new Error(`${file.name} is larger than ${fileBytesMax / 1024 ** 2} MiB.`));
+			if (file !== undefined) resolve(file);
 		};
 
 		input.click();

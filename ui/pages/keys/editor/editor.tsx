@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { checkSyntax, type KeyValue, writeKey } from "../../../api/keys.ts";
+import { checkSyntax, type KeyValue, saveKey } from "../../../api/keys.ts";
 import { describeError } from "../../../api/request.ts";
 import { hasLoginEnded } from "../../../api/token.ts";
 import { confirmAction } from "../../../components/action.tsx";
@@ -8,7 +8,8 @@ import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
 import { linkToKey } from "../link.ts";
 import { decodeUtf8, displayText } from "../text.ts";
-import { Author, reportWrite } from "./editor-actions.tsx";
+import { Author } from "./author.tsx";
+import { reportWrite } from "./editor-actions.tsx";
 import { formatJson } from "./format-json.ts";
 import { merge } from "./merge.ts";
 import type { openTextEditor, TextEditor } from "./text-editor.ts";
@@ -56,7 +57,9 @@ export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 	const searchField = useRef<HTMLInputElement>(null);
 
 	const { base, text } = draft.value;
-	const hasConflict = !isSameValue(base, current);
+	// The stored value may be the user's own, from a save whose response was lost.
+	const isStored = current !== null && current.flags === draft.value.flags && decodeUtf8(current.bytes) === text;
+	const hasConflict = !isStored && !isSameValue(base, current);
 
 	const updateDraft = (next: Partial<Draft>) => {
 		draft.value = { ...draft.peek(), ...next };
@@ -80,7 +83,7 @@ export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 	useEffect(() => {
 		// Locking a key changes its index but not its value. Adopt the new index, or the check-and-set write would fail.
 		if (!hasConflict && base?.index !== current?.index) updateDraft({ base: current });
-	}, [current]);
+	}, [current, hasConflict]);
 
 	useEffect(() => {
 		if (container.current === null) return;
@@ -267,7 +270,7 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 	const save = async (note: string) => {
 		const { base, flags } = latest();
 		const value = { key: name, bytes: new TextEncoder().encode(text), flags, index: base?.index ?? 0 };
-		if (await writeKey(value, note)) {
+		if (await saveKey(value, note)) {
 			saved();
 			await reportWrite(`${name} was saved.`, value);
 		} else {
