@@ -126,6 +126,26 @@ describe("previews of changes to keys in Chromium", () => {
 		await ui.leave();
 	});
 
+	it("offers neither an Undo nor a dialog in another datacenter", async () => {
+		await ui.page.route("**/v1/catalog/datacenters", (route) => route.fulfill({ json: ["dc1", "dc2"] }));
+		await client.kv.put("local/a", "");
+		const page = await ui.open("dc1/kv/local/");
+		await choose(page, "Delete…");
+		await confirm(page, "Delete");
+		await button(page, "Undo").waitFor();
+
+		await page.getByRole("combobox", { name: "Datacenter" }).selectOption("dc2");
+		await button(page, "Undo").waitFor({ state: "detached" });
+		await button(page, "New key").click();
+		await page.getByRole("dialog").waitFor();
+
+		await page.goBack();
+		await page.getByRole("dialog").waitFor({ state: "detached" });
+		await button(page, "Undo").click();
+		await page.getByText("Undone.").waitFor();
+		await ui.leave("500");
+	});
+
 	it("says that “Select all” covers only the listed names", async () => {
 		const entries = Array.from({ length: 1_001 }, (_, at) => ({ Key: `many/${at}`, Value: "", Flags: 0 }));
 		await client.kv.import(entries);

@@ -1,13 +1,14 @@
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 import { type ComponentChildren, Fragment } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { loginGeneration } from "../api/token.ts";
+import { currentPage } from "../router.ts";
 
 const currentDialog = signal<ComponentChildren>(undefined);
 let dialogCount = 0;
 
-// A dialog can show data that the token may no longer read.
-loginGeneration.subscribe(() => {
+// A dialog can show data that the token may no longer read. After the Back button, it would act in another datacenter.
+computed(() => `${loginGeneration.value} ${currentPage.value.datacenter}`).subscribe(() => {
 	currentDialog.value = undefined;
 });
 

@@ -1,11 +1,14 @@
 import { signal } from "@preact/signals";
 import { describeFailedAction } from "../api/request.ts";
+import { currentPage } from "../router.ts";
 import { Icon } from "./icon.tsx";
 
 interface Notice {
 	readonly text: string;
 	/** Undoes the action. If it is set, the notice gets an Undo button. */
 	readonly undo?: (() => Promise<void>) | undefined;
+	/** The datacenter in which the action took place. */
+	readonly datacenter: string;
 }
 
 /** A notice without a button disappears after this time. */
@@ -20,7 +23,7 @@ let timer: ReturnType<typeof setTimeout> | undefined;
  */
 export function notify(text: string, undo?: () => Promise<void>): void {
 	clearTimeout(timer);
-	currentNotice.value = { text, undo };
+	currentNotice.value = { text, undo, datacenter: currentPage.peek().datacenter };
 	if (undo === undefined) timer = setTimeout(close, displayMs);
 }
 
@@ -32,6 +35,8 @@ function close(): void {
 /** Renders the current notice in an ARIA live region, so that screen readers announce it. */
 export function Notices() {
 	const notice = currentNotice.value;
+	// Requests go to the datacenter that the page shows, where the same Undo would revert something else.
+	const canUndo = notice?.undo !== undefined && notice.datacenter === currentPage.value.datacenter;
 	const undo = async () => {
 		close();
 		try {
@@ -47,7 +52,7 @@ export function Notices() {
 			{notice !== undefined && (
 				<p>
 					<span>{notice.text}</span>
-					{notice.undo !== undefined && (
+					{canUndo && (
 						<button type="button" onClick={() => void undo()}>
 							Undo
 						</button>
