@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { errorCode } from "../../lib/errors.ts";
 import type { KvChange } from "../endpoints/kv-types.ts";
+import { planChange } from "./kv-plan.ts";
 import { bytes, read, startServer, write } from "./testing/test-server.ts";
 
 async function start() {
@@ -56,13 +57,15 @@ describe("a previewed change", () => {
 		expect(await confirm(() => set("unrelated", "y"))).toEqual([undefined, false]);
 	});
 
-	it("does not delete a key whose write is still on its way", async () => {
-		const { kv, change, set, all } = await start();
+	it("deletes only the previewed versions, because other writes may be on their way through the log", async () => {
+		const { set, store } = await start();
 		await set("a/1", "x");
-		const previewId = (await change(remove, true)).preview?.id ?? "";
 
-		await Promise.all([codeOf(kv.change(remove, { ...write, isDryRun: false, previewId })), set("a/2", "y")]);
-		expect(await all()).toHaveProperty("a/2");
+		const server = { store, entryBytesMax: 1_000 };
+		const { operations } = planChange(server, remove, { ...write, isDryRun: false, previewId: "any" });
+		expect(operations).toMatchObject([
+			{ verb: "delete-cas", key: "a/1", index: store.kvGet("a/1").value?.modifyIndex },
+		]);
 	});
 
 	it.each([

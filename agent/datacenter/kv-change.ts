@@ -7,7 +7,7 @@ import {
 	type KvChangeOptions,
 	type Server,
 } from "../endpoints/index.ts";
-import { planChange, tooManyBytes } from "./kv-plan.ts";
+import { planChange } from "./kv-plan.ts";
 
 /**
  * The maximum number of attempts at a change. An attempt fails if another client writes one of its keys in the
@@ -57,5 +57,12 @@ function rejectOverwrites(names: readonly string[]): void {
 	throw new DiscoError(
 		"KV_CONFLICT",
 		`${subject} with a different value (${examples}); nothing was written. Use overwrite to replace existing values`,
+	);
+}
+
+function tooManyBytes(bytesMax: number): DiscoError {
+	return new DiscoError(
+		"KV_CHANGE_TOO_LARGE",
+		`the keys and values exceed ${bytesMax / 1024 ** 2} MiB in total; nothing was written. Change one prefix at a time`,
 	);
 }

@@ -32,6 +32,7 @@ export interface KvPlan {
 }
 
 type Change<Kind extends KvChange["kind"]> = KvChange & { readonly kind: Kind };
+type Source = Pick<Server, "store" | "entryBytesMax">;
 type Content = Pick<KvRecord, "value" | "flags">;
 const noBytes = new Uint8Array();
 const encoder = new TextEncoder();
@@ -53,7 +54,7 @@ class PlanBuilder {
 	readonly #replaced: KvRecord[] = [];
 	readonly #locked: string[] = [];
 
-	constructor({ store, entryBytesMax }: Server, { permissions, previewId }: KvChangeOptions) {
+	constructor({ store, entryBytesMax }: Source, { permissions, previewId }: KvChangeOptions) {
 		this.#store = store;
 		this.#entryBytesMax = entryBytesMax;
 		this.#permissions = permissions;
@@ -117,11 +118,6 @@ class PlanBuilder {
 		for (const names of [created, changed, equal, deleted]) names.sort(compareUtf8);
 		const isEmpty = created.length + changed.length + deleted.length === 0;
 		const operations = isEmpty ? [] : this.#operations;
-
-		// The log checks the exact size. This lower bound lets a dry run fail too.
-		const valueBytes = operations.reduce((sum, each) => sum + ("value" in each ? each.value.length : 0), 0);
-		if (valueBytes > this.#entryBytesMax) throw tooManyBytes(this.#entryBytesMax);
-
 		return { operations, changed: { created, changed, equal, deleted }, preview: this.#buildPreview() };
 	}
 
@@ -170,7 +166,7 @@ class PlanBuilder {
  * Plans a change against the current state. Fails with `KV_CHANGE_INVALID`, `KV_NOT_FOUND`, `KV_CHANGE_TOO_LARGE`,
  * `KV_UNDO_IMPOSSIBLE` or `PERMISSION_DENIED`.
  */
-export function planChange(server: Server, change: KvChange, options: KvChangeOptions): KvPlan {
+export function planChange(server: Source, change: KvChange, options: KvChangeOptions): KvPlan {
 	const { store } = server;
 	const { permissions } = options;
 	const plan = new PlanBuilder(server, options);
@@ -325,13 +321,6 @@ function invalid(reason: string): DiscoError {
 
 function undoImpossible(reason: string): DiscoError {
 	return new DiscoError("KV_UNDO_IMPOSSIBLE", `${reason}; nothing was written`);
-}
-
-export function tooManyBytes(bytesMax: number): DiscoError {
-	return new DiscoError(
-		"KV_CHANGE_TOO_LARGE",
-		`the keys and values exceed ${bytesMax / 1024 ** 2} MiB in total; nothing was written. Change one prefix at a time`,
-	);
 }
 
 function tooManyWrites(): DiscoError {

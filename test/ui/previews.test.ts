@@ -99,6 +99,7 @@ describe("previews of changes to keys in Chromium", () => {
 		await page.getByText(/too large for one change.*disco kv import @keys.json/).waitFor();
 		await chooseImport(page, entries.slice(0, 6));
 		await confirm(page, "Continue");
+		await confirm(page, "Import");
 		await page.getByText(/exceed 2 MiB.*disco kv import @keys.json/).waitFor();
 		await ui.leave("413");
 	});
