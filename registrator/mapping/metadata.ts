@@ -1,3 +1,4 @@
+import { groupBy } from "../../lib/collections/group-by.ts";
 import { tryParseDurationMs } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Container } from "../docker/container.ts";
@@ -110,6 +111,12 @@ export interface WrittenSetting {
 	readonly isLabel: boolean;
 }
 
+interface PortSetting {
+	readonly setting: WrittenSetting;
+	readonly name: string;
+	readonly specificity: Specificity;
+}
+
 /** The `SERVICE_*` variables and labels of one container. They are parsed once, in the constructor. */
 export class ContainerMetadata {
 	readonly spelling: MetadataSpelling;
@@ -123,6 +130,8 @@ export class ContainerMetadata {
 	/** The keys that were set without a port. */
 	readonly generalKeys: ReadonlySet<string>;
 	readonly #byPort = new Map<string, Metadata>();
+	/** The positions in `written`, by the setting's single port. Settings for several or all ports have the key -1. */
+	readonly #positions: ReadonlyMap<number, readonly number[]>;
 
 	constructor(container: Container, spelling: MetadataSpelling) {
 		const { prefix } = spelling;
@@ -134,6 +143,10 @@ export class ContainerMetadata {
 		this.written = [...readVariables(variables, spelling), ...readLabels(container.labels, spelling)];
 		this.withoutValue = variables.filter((each) => !each.includes("="));
 		this.generalKeys = new Set(this.written.flatMap(({ key, ports }) => (ports === undefined ? key : [])));
+		this.#positions = groupBy([...this.written.keys()], (at) => {
+			const port = Number(this.written[at]?.ports);
+			return Number.isNaN(port) ? -1 : port;
+		});
 	}
 
 	/**
@@ -148,8 +161,16 @@ export class ContainerMetadata {
 		return metadata;
 	}
 
-	appliesTo({ fullKey }: WrittenSetting, port: PortReference): boolean {
-		return matchKeyToPort(fullKey, port, this.spelling).name !== undefined;
+	/** Returns the settings that apply to a port, in the order of `written`, with their names for that port. */
+	settingsFor(port: PortReference): readonly PortSetting[] {
+		const positions = [-1, port.innerPort].flatMap((key) => this.#positions.get(key) ?? []);
+		return positions
+			.sort((a, b) => a - b)
+			.flatMap((at) => {
+				const setting = this.written[at] as WrittenSetting;
+				const { name, specificity } = matchKeyToPort(setting.fullKey, port, this.spelling);
+				return name === undefined ? [] : [{ setting, name, specificity }];
+			});
 	}
 
 	/**
@@ -164,11 +185,9 @@ export class ContainerMetadata {
 	}
 
 	#merge(port: PortReference): Metadata {
-		const winners = new Map<string, { readonly setting: WrittenSetting; readonly specificity: Specificity }>();
-		for (const setting of this.written) {
-			const { name, specificity } = matchKeyToPort(setting.fullKey, port, this.spelling);
-			if (name !== undefined && specificity >= (winners.get(name)?.specificity ?? 0))
-				winners.set(name, { setting, specificity });
+		const winners = new Map<string, PortSetting>();
+		for (const each of this.settingsFor(port)) {
+			if (each.specificity >= (winners.get(each.name)?.specificity ?? 0)) winners.set(each.name, each);
 		}
 
 		const metadata = {

@@ -1,3 +1,4 @@
+import { groupBy } from "../../lib/collections/group-by.ts";
 import { nearest } from "../../lib/text/nearest.ts";
 import { checkKeys, checkOptions } from "./checks.ts";
 import type { ContainerMetadata, WrittenSetting } from "./metadata.ts";
@@ -20,15 +21,18 @@ export function unusedSettings(
 		!metadata.written.some(({ key }) => key === "name" || key === "register") &&
 		!selection.all.some(({ isRouted }) => isRouted);
 
+	const misspeltKeys = new Set(misspelt.map(({ fullKey }) => fullKey));
+	const [all, usable] = [findAffected(metadata, selection.all), findAffected(metadata, selection.usable)];
+
 	const unused = metadata.written.flatMap((setting) => {
 		if (setting.value === "" || isRouteKey(setting.key) || setting.key === "ignore") return [];
-		if (misspelt.some(({ fullKey }) => fullKey === setting.fullKey)) return [];
+		if (misspeltKeys.has(setting.fullKey)) return [];
 
-		const applies = ({ port }: Candidate) => metadata.appliesTo(setting, port);
+		const affected = usable.get(setting)?.map(({ candidate }) => candidate) ?? [];
 		const missingName = lacksName ? `${metadata.spelling.prefix}${setting.ports}_NAME` : undefined;
 		const problem =
-			findPortProblem(setting, applies, selection, missingName) ??
-			findCheckProblem(setting, selection.usable.filter(applies));
+			(affected.length === 0 ? findPortProblem(setting, all.has(setting), selection, missingName) : undefined) ??
+			findCheckProblem(setting, affected);
 		return problem === undefined ? [] : [`${setting.variable} ${problem}`];
 	});
 
@@ -38,16 +42,24 @@ export function unusedSettings(
 	];
 }
 
+/** Returns the candidates to which each setting applies. */
+function findAffected(metadata: ContainerMetadata, candidates: readonly Candidate[]) {
+	const pairs = candidates.flatMap((candidate) =>
+		metadata.settingsFor(candidate.port).map(({ setting }) => ({ setting, candidate })),
+	);
+	return groupBy(pairs, ({ setting }) => setting);
+}
+
 /** Returns why a setting for specific ports applies to no service, as text that follows the setting's name. */
 function findPortProblem(
 	{ ports, variable, key }: WrittenSetting,
-	applies: (candidate: Candidate) => boolean,
+	hasPort: boolean,
 	{ all, usable }: PortSelection,
 	missingName: string | undefined,
 ): string | undefined {
-	if (ports === undefined || usable.some(applies)) return undefined;
+	if (ports === undefined) return undefined;
 
-	if (all.some(applies)) {
+	if (hasPort) {
 		// If no port is usable, the message about skipping the container already says this.
 		if (usable.length === 0 || key !== "name") return undefined;
 		return `is ignored, because port ${ports} is not published; publish it, or use -internal or -network`;

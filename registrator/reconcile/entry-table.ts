@@ -48,6 +48,11 @@ interface Options extends Pick<ReconcilerOptions, "ownContainerName" | "repair" 
 	readonly generations: Generations;
 }
 
+interface Containers {
+	readonly isListed: boolean;
+	namesWithUnknownServices(): ReadonlySet<string>;
+}
+
 /**
  * Tracks the entries that the registry has, as far as we know, and plans the operations that make them match the
  * containers' claims (the services that they want registered). Besides its registration, each entry has a condition:
@@ -69,9 +74,20 @@ export class EntryTable {
 	 * the entry ourselves.
 	 */
 	readonly #foundRemovals = new BoundedMap<string, number>({ entriesMax: foundEntriesMax });
+	/** The keys whose claim or entry has changed since the last plan. No other key can need a new operation. */
+	readonly #touched = new Set<string>();
+	/** The claims that may need an operation, or have one in progress, by entry key. */
+	readonly #due = new Map<string, Winner>();
+	/** The known entries that no container claims, by key. */
+	readonly #unclaimed = new Map<string, KnownEntry>();
 
 	constructor(options: Options) {
 		this.#options = options;
+	}
+
+	/** Makes the next plan look at an entry. */
+	touch(key: string): void {
+		this.#touched.add(key);
 	}
 
 	/**
@@ -86,7 +102,9 @@ export class EntryTable {
 	): readonly RegistryEntry[] {
 		// Forget the entries that have disappeared from the registry, unless our own writes are newer than the listing.
 		const present = new Set(entries.map(({ key }) => key));
+		for (const key of present) this.touch(key);
 		for (const [key, { generation: lastWriteGeneration }] of this.#known) {
+			this.touch(key);
 			if (present.has(key) || this.#inProgress.has(key) || lastWriteGeneration >= listingGeneration) continue;
 			this.#known.delete(key);
 			this.#conditions.delete(key);
@@ -129,15 +147,20 @@ export class EntryTable {
 		const generation = this.#options.generations.current();
 		for (const entry of entries) {
 			if (!this.#known.has(entry.key)) this.#known.set(entry.key, { entry, epoch: foundEpoch, generation });
+			this.touch(entry.key);
 		}
 	}
 
 	/** Forgets entries, so that we never remove them from the registry. */
 	abandon(entries: readonly RegistryEntry[]): void {
-		for (const { key } of entries) this.#known.delete(key);
+		for (const { key } of entries) {
+			this.#known.delete(key);
+			this.touch(key);
+		}
 	}
 
 	clearRejections(): void {
+		for (const key of this.#rejectedEpochs.keys()) this.touch(key);
 		this.#rejectedEpochs.clear();
 	}
 
@@ -149,28 +172,47 @@ export class EntryTable {
 	#markConditionDue(key: string): void {
 		const known = this.#conditions.get(key);
 		if (known !== undefined) this.#conditions.set(key, { ...known, due: true });
+		this.touch(key);
 	}
 
 	/** Returns the operations to carry out now, and marks them as in progress. */
-	plan(
-		operationsMax: number,
-		claims: ReadonlyMap<string, Winner>,
-		containers: { readonly isListed: boolean; namesWithUnknownServices(): ReadonlySet<string> },
-	): readonly Operation[] {
-		const unclaimed = [...this.#known.values()].filter(({ entry }) => !claims.has(entry.key));
+	plan(operationsMax: number, claims: ReadonlyMap<string, Winner>, containers: Containers): readonly Operation[] {
+		this.#sortTouched(claims);
 
 		// Register the claimed entries that are missing or outdated, and update their conditions.
 		const operations: Operation[] = [];
-		for (const winner of claims.values()) {
+		for (const [key, winner] of this.#due) {
 			if (operations.length >= operationsMax) break;
-			const operation = this.#planCorrection(winner, unclaimed);
+			const operation = this.#planCorrection(winner);
 			if (operation !== undefined) operations.push(operation);
+			else if (!this.#inProgress.has(key)) this.#due.delete(key);
 		}
+		operations.push(...this.#planRemovals(operationsMax - operations.length, containers));
 
-		// Remove the entries that no container claims.
+		for (const operation of operations) this.#inProgress.set(operation.entry.key, operation);
+		return operations;
+	}
+
+	#sortTouched(claims: ReadonlyMap<string, Winner>): void {
+		for (const key of this.#touched) {
+			const [winner, known] = [claims.get(key), this.#known.get(key)];
+			if (winner === undefined) this.#due.delete(key);
+			else this.#due.set(key, winner);
+
+			if (winner === undefined && known !== undefined) this.#unclaimed.set(key, known);
+			else this.#unclaimed.delete(key);
+		}
+		this.#touched.clear();
+	}
+
+	/** Returns the operations that remove entries which no container claims. */
+	#planRemovals(operationsMax: number, containers: Containers): readonly Operation[] {
+		if (operationsMax <= 0 || this.#unclaimed.size === 0) return [];
 		const unknownContainers = containers.namesWithUnknownServices();
-		const awaited = unclaimed.length === 0 ? [] : [...claims.values()].filter((winner) => this.#isAwaited(winner));
-		for (const known of unclaimed) {
+		const awaited = [...this.#due.values()].filter((winner) => this.#isAwaited(winner));
+
+		const operations: Operation[] = [];
+		for (const known of this.#unclaimed.values()) {
 			const { entry, epoch } = known;
 			if (operations.length >= operationsMax) break;
 			if (this.#inProgress.has(entry.key) || this.#rejectedEpochs.get(entry.key) === removalEpoch) continue;
@@ -186,8 +228,6 @@ export class EntryTable {
 			if (awaited.some((winner) => mayBeSameInstance(known, winner))) continue;
 			operations.push({ kind: "deregister", entry });
 		}
-
-		for (const operation of operations) this.#inProgress.set(operation.entry.key, operation);
 		return operations;
 	}
 
@@ -204,7 +244,7 @@ export class EntryTable {
 	 * Returns the operation that a claimed entry needs, or undefined if the entry is up to date, was rejected, or is
 	 * already being changed.
 	 */
-	#planCorrection(winner: Winner, unclaimed: readonly KnownEntry[]): Operation | undefined {
+	#planCorrection(winner: Winner): Operation | undefined {
 		const { entry, service, epoch, instance } = winner;
 		if (this.#inProgress.has(entry.key)) return undefined;
 
@@ -214,7 +254,7 @@ export class EntryTable {
 
 		if (this.#rejectedEpochs.get(entry.key) === epoch) return undefined;
 
-		const predecessor = unclaimed.find((other) => other.instance === instance)?.entry;
+		const predecessor = [...this.#unclaimed.values()].find((other) => other.instance === instance)?.entry;
 		return {
 			kind: "register",
 			entry,
@@ -250,6 +290,7 @@ export class EntryTable {
 		const { key } = operation.entry;
 		const generation = this.#options.generations.next();
 		this.#inProgress.delete(key);
+		this.touch(key);
 
 		switch (operation.kind) {
 			case "condition": {
