@@ -5,13 +5,15 @@ import type { LocalCheck, LocalService } from "./local-agent.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createUnconfirmedCheck } from "./unconfirmed.ts";
 
-/** Limits the wait. A running registrator needs about a second, and several on a busy machine. */
+/** Limits the wait for the next confirmation. A running registrator needs about a second for its first one. */
 export const confirmationMsMax = 8_000;
+/** The time is counted in these steps, so that it passes more slowly on a machine that is too busy to keep them. */
+const stepMs = 500;
 
 /**
  * After a quick restart of the agent, its containers are probably still running, but only the registrator knows. The
  * agent therefore writes nothing about such a container to the catalog until the registrator has registered or removed
- * it. Containers that are still unconfirmed after `confirmationMsMax` become critical in the catalog.
+ * it. If none is confirmed for `confirmationMsMax`, the remaining containers become critical in the catalog.
  */
 export interface ConfirmationWait {
 	/** Marks the containers as unconfirmed in the table, which is how the registrator learns that it has to act. */
@@ -52,6 +54,15 @@ export function createConfirmationWait({ table, health, clock, logger }: Depende
 		onReleased();
 	}
 
+	function awaitProgress(heldCount: number, remainingMs: number): Timer {
+		return clock.after(stepMs, () => {
+			const count = [...marks.keys()].filter(isHeld).length;
+			const leftMs = count < heldCount ? confirmationMsMax : remainingMs - stepMs;
+			if (leftMs > 0) timer = awaitProgress(count, leftMs);
+			else giveUp();
+		});
+	}
+
 	function giveUp(): void {
 		const unconfirmed = [...marks.keys()].filter(isHeld);
 		release();
@@ -79,14 +90,18 @@ export function createConfirmationWait({ table, health, clock, logger }: Depende
 				onReleased = resolve;
 			});
 			unsubscribe = table.onChange(() => {
-				if (![...marks.keys()].some(isHeld)) release();
+				for (const serviceId of marks.keys()) {
+					if (isHeld(serviceId)) return;
+					marks.delete(serviceId);
+				}
+				release();
 			});
 		},
 
 		isHeld,
 
 		startTimer() {
-			if (marks.size > 0) timer ??= clock.after(confirmationMsMax, giveUp);
+			if (marks.size > 0) timer ??= awaitProgress(marks.size, confirmationMsMax);
 		},
 
 		untilReleased: () => released,
