@@ -207,10 +207,10 @@ function sanitizeName(name: string): string {
  * stays unchanged.
  */
 function upcaseName(name: string): string {
-	return Array.from(name, (character) => {
-		const upper = character.toUpperCase();
-		return Array.from(upper).length === 1 ? upper : character;
-	}).join("");
+	return name.replace(/[ -~]+|./gsu, (part) => {
+		const upper = part.toUpperCase();
+		return upper.length === part.length ? upper : part;
+	});
 }
 
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -226,7 +226,7 @@ export function textOrBytes(bytes: Uint8Array): Value {
 
 /** Returns whether two sets of variables are equal, regardless of their order. */
 export function sameVariables(a: Variables, b: Variables): boolean {
-	return a.size === b.size && includesVariables(b, a);
+	return a === b || (a.size === b.size && includesVariables(b, a));
 }
 
 /** Returns whether every variable of `part` is in `whole`, with the same value. */
