@@ -7,9 +7,13 @@ import {
 	kindOf,
 	rawOf,
 	Typed,
+	tooDeepError,
 	toWellFormed,
 	typeOf,
 	uint8Type,
+	ValueLimitError,
+	valueDepthMax,
+	walkable,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { jsonMembers } from "./record-types.ts";
@@ -23,6 +27,9 @@ import {
 	structTypeOf,
 	typeName,
 } from "./values.ts";
+
+/** A parsed document takes up to 40 times as much memory as its text. */
+const jsonLengthMax = 16 * 1024 * 1024;
 
 /** Functions that read and write JSON as Go's `encoding/json` does. */
 export const jsonFunctions: FunctionFamily = {
@@ -49,18 +56,21 @@ function withErrorPrefix(name: string, convert: () => string): string {
 
 /** Parses a JSON document into template values; every number becomes a float64. Throws if the document is invalid. */
 export function parseJson(text: string): GoValue {
-	return jsonToGoValue(JSON.parse(text));
+	if (text.length > jsonLengthMax)
+		throw new ValueLimitError(`the JSON is longer than ${jsonLengthMax} characters (limit "jsonLength")`);
+	return jsonToGoValue(JSON.parse(text), 0);
 }
 
-function jsonToGoValue(value: unknown): GoValue {
+function jsonToGoValue(value: unknown, level: number): GoValue {
 	if (typeof value === "string") return toWellFormed(value);
 	if (typeof value === "number") {
 		if (Number.isFinite(value)) return goFloat(value);
 		throw new Error("json: cannot unmarshal number into Go value of type float64: it is too large");
 	}
 	if (typeof value !== "object" || value === null) return value as boolean | null;
-	if (Array.isArray(value)) return value.map(jsonToGoValue);
-	return new Map(Object.entries(value).map(([key, item]) => [toWellFormed(key), jsonToGoValue(item)]));
+	if (level >= valueDepthMax) throw tooDeepError();
+	if (Array.isArray(value)) return value.map((item) => jsonToGoValue(item, level + 1));
+	return new Map(Object.entries(value).map(([key, item]) => [toWellFormed(key), jsonToGoValue(item, level + 1)]));
 }
 
 interface JsonStyle {
@@ -74,7 +84,11 @@ interface JsonStyle {
  * Returns a value as JSON with sorted map keys. Throws for values that JSON cannot express: functions, channels,
  * infinite numbers, and maps whose keys are not strings or integers.
  */
-export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string {
+export function toJson(value: GoValue, style: JsonStyle = {}): string {
+	return formatJson(walkable(value), style, 0);
+}
+
+function formatJson(value: GoValue, style: JsonStyle, level: number): string {
 	if (value === undefined || value === null) return "null";
 	if (value instanceof Typed && value.type.kind === "pointer" && value.raw === undefined) return "null";
 
@@ -95,7 +109,7 @@ export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string
 		return formatContainer(
 			"[",
 			"]",
-			elements.map((element) => toJson(element, style, level + 1)),
+			elements.map((element) => formatJson(element, style, level + 1)),
 			style,
 			level,
 		);
@@ -113,7 +127,7 @@ function rawBytes(value: GoValue): Uint8Array {
 function formatMembers(value: GoValue, style: JsonStyle, level: number): string[] {
 	const separator = style.indent === undefined ? ":" : ": ";
 	const member = (name: string, item: GoValue) =>
-		`${jsonString(name, style.html !== false)}${separator}${toJson(item, style, level + 1)}`;
+		`${jsonString(name, style.html !== false)}${separator}${formatJson(item, style, level + 1)}`;
 
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {

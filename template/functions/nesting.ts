@@ -1,5 +1,5 @@
 import type { KeyPairRecord } from "../dependencies/index.ts";
-import { type GoValue, goFunc } from "../gotmpl/index.ts";
+import { type GoValue, goFunc, walkable } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { recordTypes } from "./record-types.ts";
 import { numberValue, sortedMapEntries, stringValue, textMap, typeName } from "./values.ts";
@@ -24,12 +24,12 @@ export const nestingFunctions: FunctionFamily = {
 	mergeMap: goFunc(
 		"func(map[string]any, map[string]any) (map[string]any, error)",
 		(destination: ReadonlyMap<string, GoValue>, source: ReadonlyMap<string, GoValue>) =>
-			mergeMaps(asMap(destination), asMap(source), (existing) => existing),
+			mergeMaps(asMap(destination), asMap(walkable(source)), (existing) => existing),
 	),
 	mergeMapWithOverride: goFunc(
 		"func(map[string]any, map[string]any) (map[string]any, error)",
 		(destination: ReadonlyMap<string, GoValue>, source: ReadonlyMap<string, GoValue>) =>
-			mergeMaps(asMap(destination), asMap(source), (_existing, incoming) => incoming),
+			mergeMaps(asMap(destination), asMap(walkable(source)), (_existing, incoming) => incoming),
 	),
 };
 

@@ -1,4 +1,4 @@
-import { builtins, bytesOfText, type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
+import { builtins, bytesOfText, type GoValue, goFunc, kindOf, Typed, walkable } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import {
 	fieldValue,
@@ -40,6 +40,7 @@ function sprintf(format: string, values: readonly GoValue[]): string {
 }
 
 function dumpAll(values: readonly GoValue[]): string {
+	for (const value of values) walkable(value);
 	return values.map((value) => `${dump(value, "")}\n`).join("");
 }
 

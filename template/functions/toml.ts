@@ -1,5 +1,5 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
+import { type GoValue, goFunc, kindOf, Typed, walkable } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { formatPlainDecimal, withoutJsonNumber } from "./number-text.ts";
 import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf } from "./values.ts";
@@ -7,7 +7,7 @@ import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, 
 /** The function `toTOML`, which writes the same text as consul-template's TOML library. */
 export const tomlFunctions: FunctionFamily = {
 	toTOML: goFunc("func(any) (string, error)", (value: GoValue) => {
-		const members = tableMembers(value);
+		const members = tableMembers(walkable(value));
 		if (members === undefined && isTableList(value)) {
 			throw new Error("toTOML: toml: top-level values must be Go maps or structs");
 		}

@@ -15,6 +15,7 @@ import {
 	Typed,
 	toWellFormed,
 	uint64Type,
+	walkable,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { formatGoFloat, withoutJsonNumber } from "./number-text.ts";
@@ -31,7 +32,7 @@ export async function loadYaml(): Promise<void> {
 /** Functions that read and write YAML like yaml.v2, the library that consul-template uses. */
 export const yamlFunctions: FunctionFamily = {
 	parseYAML: goFunc("func(string) (any, error)", (text: string) => (text === "" ? new Map() : parseYaml(text))),
-	toYAML: goFunc("func(any) (string, error)", (value: GoValue) => writeYaml(toYamlOutput(value)).trim()),
+	toYAML: goFunc("func(any) (string, error)", (value: GoValue) => writeYaml(toYamlOutput(walkable(value))).trim()),
 };
 
 /**

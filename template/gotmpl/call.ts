@@ -4,6 +4,9 @@ import { fail, type State } from "./state.ts";
 import type { FuncType, GoType } from "./types.ts";
 import { type GoValue, goValue, rawOf } from "./values.ts";
 
+/** Stops a loop that doubles a list before the memory runs out. */
+const listLengthMax = 10_000_000;
+
 /** Returns the type of the parameter that receives the argument at `index`. */
 export function parameterType(type: FuncType, index: number): GoType {
 	const { parameters, variadic } = type;
@@ -54,5 +57,9 @@ export function callRaw(
 ): GoValue {
 	// An `any` parameter receives the value together with its type; all others receive the raw JavaScript value.
 	const raw = values.map((value, i) => (parameterType(type, i).kind === "interface" ? value : rawOf(value)));
-	return goValue(type.result, (call as (...args: readonly unknown[]) => unknown)(...receiver, ...raw));
+	const result = (call as (...args: readonly unknown[]) => unknown)(...receiver, ...raw);
+
+	if (Array.isArray(result) && result.length > listLengthMax)
+		throw new Error(`the list has more than ${listLengthMax} elements (limit "listLength")`);
+	return goValue(type.result, result);
 }

@@ -18,4 +18,5 @@ export {
 } from "./template.ts";
 export { goSignature, goType, type NamedTypes } from "./type-text.ts";
 export * from "./types.ts";
+export { tooDeepError, ValueLimitError, valueDepthMax, walkable } from "./value-size.ts";
 export * from "./values.ts";

@@ -8,6 +8,7 @@ import { type Memo, newMemo, type Reads } from "./memo.ts";
 import { describeList, isEmptyList, type List } from "./nodes.ts";
 import { parseTemplates } from "./parse.ts";
 import { fail, type Source, type State } from "./state.ts";
+import { ValueLimitError } from "./value-size.ts";
 import type { GoFunction, GoValue } from "./values.ts";
 
 /** Names of the functions that a template may call: a `Set`, or the `Map` that is later passed to `execute`. */
@@ -180,6 +181,7 @@ function startExecution(
 				return advance(state, frames, pause);
 			} catch (thrown) {
 				if (thrown instanceof TemplateError) throw thrown;
+				if (thrown instanceof ValueLimitError) return fail(state, thrown.message, thrown);
 				// V8 reports a stack overflow as a plain RangeError. It happens when a function executes templates in an
 				// infinite recursion.
 				if (thrown instanceof RangeError)

@@ -1,5 +1,5 @@
 /** The lenient conversions behind sprig's functions, which accept anything that looks like a number or a string. */
-import { type GoValue, kindOf, plainText, Typed } from "../../gotmpl/index.ts";
+import { type GoValue, kindOf, plainText, Typed, walkable } from "../../gotmpl/index.ts";
 import { numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf, typeName } from "../values.ts";
 
 /** Implements sprig's `strval`: returns a string unchanged, and formats other values with `%v`. */
@@ -87,18 +87,22 @@ export function kindName(value: GoValue): string {
 
 /** Implements Go's `reflect.DeepEqual`: values are equal if they have the same type and content. */
 export function deepEqual(a: GoValue, b: GoValue): boolean {
+	return areEqual(walkable(a), b);
+}
+
+function areEqual(a: GoValue, b: GoValue): boolean {
 	if (typeName(a) !== typeName(b)) return false;
 
 	const [listA, listB] = [sliceElements(a), sliceElements(b)];
 	if (listA !== undefined && listB !== undefined) {
-		return listA.length === listB.length && listA.every((item, at) => deepEqual(item, listB[at]));
+		return listA.length === listB.length && listA.every((item, at) => areEqual(item, listB[at]));
 	}
 
 	const [entriesA, entriesB] = [sortedMapEntries(a), sortedMapEntries(b)];
 	if (entriesA !== undefined && entriesB !== undefined) {
 		return (
 			entriesA.length === entriesB.length &&
-			entriesA.every(([key, item], at) => deepEqual(key, entriesB[at]?.[0]) && deepEqual(item, entriesB[at]?.[1]))
+			entriesA.every(([key, item], at) => areEqual(key, entriesB[at]?.[0]) && areEqual(item, entriesB[at]?.[1]))
 		);
 	}
 

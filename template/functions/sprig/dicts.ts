@@ -1,4 +1,4 @@
-import { type GoValue, goFunc } from "../../gotmpl/index.ts";
+import { type GoValue, goFunc, ValueLimitError, walkable } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { parseJson, toJson } from "../json.ts";
 import { mergeMaps } from "../nesting.ts";
@@ -26,7 +26,7 @@ function mergeInto(
 	choose: (existing: GoValue, incoming: GoValue) => GoValue,
 ): Dict {
 	for (const source of sources) {
-		for (const [key, value] of mergeMaps(dict, textMap(source) ?? new Map(), choose)) dict.set(key, value);
+		for (const [key, value] of mergeMaps(dict, textMap(walkable(source)) ?? new Map(), choose)) dict.set(key, value);
 	}
 	return dict;
 }
@@ -39,12 +39,13 @@ const mergeOverwrite = goFunc("func(map[string]any, ...map[string]any) any", (di
 	mergeInto(asDict(dict), sources, (existing, incoming) => (isEmpty(incoming) ? existing : incoming)),
 );
 
-const deepCopyFunction = goFunc("func(any) any", deepCopy);
+const deepCopyFunction = goFunc("func(any) any", (value: GoValue) => deepCopy(walkable(value)));
 const mustFromJson = goFunc("func(string) (any, error)", (text: string) => parseJson(text));
 const fromJson = goFunc("func(string) any", (text: string) => {
 	try {
 		return parseJson(text);
-	} catch {
+	} catch (error) {
+		if (error instanceof ValueLimitError) throw error;
 		return null;
 	}
 });
@@ -57,7 +58,8 @@ const lenientJson = (style: Parameters<typeof toJson>[1]) =>
 	goFunc("func(any) string", (value: GoValue) => {
 		try {
 			return toJson(value, style);
-		} catch {
+		} catch (error) {
+			if (error instanceof ValueLimitError) throw error;
 			return "";
 		}
 	});

@@ -7,6 +7,7 @@
 import { elementType, isNilValue, pointee, sliceItems, sortedEntries, structFields } from "../access.ts";
 import { bytesOfText, bytesToText } from "../bytes.ts";
 import { type GoType, uint8Type } from "../types.ts";
+import { walkable } from "../value-size.ts";
 import { type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "../values.ts";
 import { type Flags, pad, plainFlags, truncate } from "./flags.ts";
 import { formatComplex, formatFloatVerb, formatInteger, formatUnicode } from "./number.ts";
@@ -30,7 +31,7 @@ export function formatValue(value: GoValue, verb: string, flags: Readonly<Flags>
 		return verb === "v" || verb === "T" ? pad("<nil>", flags) : formatWrongVerb(value, verb, flags);
 	}
 	if (verb === "T") return formatString(typeText(value), "s", flags) ?? "";
-	return formatNested(value, verb, flags, { depth: 0, methods: true });
+	return formatNested(walkable(value), verb, flags, { depth: 0, methods: true });
 }
 
 /** The context of the value that is being formatted. */

@@ -1,0 +1,57 @@
+import { type GoValue, Typed } from "./values.ts";
+
+/** The most that a function may print, convert, copy or compare. A value that is used twice counts twice. */
+const valuesMax = 5_000_000;
+/** Functions walk through values recursively, and the stack ends at a few thousand levels. */
+export const valueDepthMax = 1_000;
+/** A record, such as an instance of a service, counts as this many values. */
+const recordValues = 20;
+const charactersPerValue = 64;
+
+/** Says that a value exceeds a limit. Even a function that ignores other errors passes this one on. */
+export class ValueLimitError extends Error {}
+
+export function tooDeepError(): ValueLimitError {
+	return new ValueLimitError(
+		`the value contains itself, or has more than ${valueDepthMax} levels (limit "valueDepth")`,
+	);
+}
+
+interface Size {
+	readonly values: number;
+	readonly depth: number;
+}
+
+/**
+ * Returns the value if a function can walk through all of it, and otherwise throws a `ValueLimitError`. This is quick
+ * even for a list that has doubled itself many times, because each distinct list or map is measured once.
+ */
+export function walkable<Value extends GoValue>(value: Value): Value {
+	if (typeof value === "object" && value !== null) measure(value, 0, new Map());
+	return value;
+}
+
+function measure(value: unknown, level: number, known: Map<object, Size>): Size {
+	const raw = value instanceof Typed ? value.raw : value;
+	if (typeof raw === "string") return { values: 1 + raw.length / charactersPerValue, depth: 0 };
+	if (typeof raw !== "object" || raw === null) return { values: 1, depth: 0 };
+	if (!Array.isArray(raw) && !(raw instanceof Map)) return { values: recordValues, depth: 0 };
+
+	const size = known.get(raw) ?? measureItems(raw.values(), level, known);
+	known.set(raw, size);
+	if (level + size.depth > valueDepthMax) throw tooDeepError();
+	return size;
+}
+
+function measureItems(items: Iterable<unknown>, level: number, known: Map<object, Size>): Size {
+	if (level >= valueDepthMax) throw tooDeepError();
+
+	let [values, depth] = [1, 1];
+	for (const item of items) {
+		const size = measure(item, level + 1, known);
+		values += size.values;
+		depth = Math.max(depth, size.depth + 1);
+		if (values > valuesMax) throw new ValueLimitError(`the value has more than ${valuesMax} parts (limit "values")`);
+	}
+	return { values, depth };
+}
