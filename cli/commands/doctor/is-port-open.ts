@@ -1,4 +1,6 @@
-import { connect } from "node:net";
+import { once } from "node:events";
+import { Socket } from "node:net";
+import { errorCode } from "../../../lib/errors.ts";
 
 const connectTimeoutMs = 2_000;
 
@@ -6,16 +8,14 @@ const connectTimeoutMs = 2_000;
  * Returns false only if a TCP connection is refused. A timeout or any other error returns true, because it does not
  * prove that the port is closed.
  */
-export function isPortOpen(host: string, port: number): Promise<boolean> {
-	return new Promise((resolve) => {
-		const socket = connect({ host, port });
-		const finish = (open: boolean) => {
-			socket.destroy();
-			resolve(open);
-		};
-
-		socket.setTimeout(connectTimeoutMs, () => finish(true));
-		socket.on("connect", () => finish(true));
-		socket.on("error", (error: NodeJS.ErrnoException) => finish(error.code !== "ECONNREFUSED"));
-	});
+export async function isPortOpen(host: string, port: number): Promise<boolean> {
+	const socket = new Socket();
+	try {
+		await once(socket.connect({ host, port }), "connect", { signal: AbortSignal.timeout(connectTimeoutMs) });
+		return true;
+	} catch (error) {
+		return errorCode(error) !== "ECONNREFUSED";
+	} finally {
+		socket.destroy();
+	}
 }
