@@ -4,6 +4,7 @@ import { DiscoError } from "../lib/errors.ts";
 import { groupedFlagsHelp } from "../lib/options/flag-groups.ts";
 import { type FlagSpecs, flagsHelp, helpWidthMax, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
 import type { CommandIo } from "../lib/terminal/command-io.ts";
+import { limitMessage } from "../lib/text/limit-message.ts";
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
 import { messageWithAdvice } from "./output/error-advice.ts";
@@ -205,5 +206,5 @@ export function isCompatible({ env }: Pick<CommandIo, "env">): boolean {
 
 /** Formats an error as the line that a failing command prints on stderr, with any advice added and passwords hidden. */
 export function errorLine(error: unknown): string {
-	return `Error: ${hidePasswords(messageWithAdvice(error))}\n`;
+	return `Error: ${limitMessage(hidePasswords(messageWithAdvice(error)))}\n`;
 }

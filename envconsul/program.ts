@@ -10,6 +10,7 @@ import { zombieWarning } from "../lib/process/process-one.ts";
 import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { oneLine } from "../lib/text/index.ts";
+import { limitMessage } from "../lib/text/limit-message.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { buildConfig, type Config, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
@@ -208,5 +209,5 @@ function writePidFile(path: string | undefined): () => void {
 }
 
 function printError(message: string): void {
-	process.stderr.write(`disco-env: ${oneLine(message.replaceAll("\n", " "))}\n`);
+	process.stderr.write(`disco-env: ${oneLine(limitMessage(message).replaceAll("\n", " "))}\n`);
 }

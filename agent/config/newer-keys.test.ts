@@ -141,6 +141,11 @@ describe("keys of newer and older versions", () => {
 		expect(services.map((each) => toServiceFields(each))).toMatchObject([{ Name: "web", EnableTagOverride: false }]);
 	});
 
+	it("stops reading after 100 unknown keys", () => {
+		const path = file("many.hcl", Array.from({ length: 5_000 }, (_, at) => `key_${at} = 1\n`).join(""));
+		expect(() => load(["-dev", "-config-file", path])).toThrow(/"key_99".*\nstopped after 100 unknown keys$/);
+	});
+
 	it("reports the unknown keys of all files together", () => {
 		const a = file("unknown/a.json", '{"nope": 1, "ports": {"htpp": 1}, "services": [{"name": "x", "prot": 1}]}');
 		const b = file("unknown/b.hcl", 'recursor = "10.0.0.1"\natlas_token = "x"\nbootstrap = "yes"\n');

@@ -12,6 +12,8 @@ type Format = "hcl" | "json";
 /** Larger files are rejected, because they are almost certainly data rather than configuration. */
 const fileBytesMax = 16 * 1024 * 1024;
 
+const unknownKeysMax = 100;
+
 export interface ReaderOptions {
 	/** The syntax of all files. If undefined, it is detected from each file's content. */
 	readonly format: Format | undefined;
@@ -24,7 +26,7 @@ export interface ReaderOptions {
 
 /** Reads all sources of one configuration. */
 export interface ConfigReader {
-	/** Reads a file, or the files in a directory sorted by name. Fails with `CONFIG_UNREADABLE`. */
+	/** Reads a file, or the files in a directory sorted by name. Fails with `CONFIG_UNREADABLE`, or like `finish`. */
 	readPath(path: string): readonly Fragment[];
 	/** Reads HCL from the command line. `source` identifies it in errors. */
 	readText(text: string, source: string): Fragment;
@@ -40,6 +42,10 @@ export function createConfigReader({ format, compat, warn, local }: ReaderOption
 	const report = (text: string, keyPath: string) => {
 		problems.push(new DiscoError("CONFIG_KEY_UNKNOWN", text));
 		unknownKeys.push(keyPath);
+		if (unknownKeys.length < unknownKeysMax) return;
+
+		const lines = [...problems.map(({ message }) => message), `stopped after ${unknownKeysMax} unknown keys`];
+		throw new UnknownKeysError("CONFIG_KEY_UNKNOWN", lines.join("\n"), unknownKeys);
 	};
 
 	// Parses and decodes one source. Errors in it are collected for `finish`, so that one run reports all invalid files.
@@ -47,7 +53,7 @@ export function createConfigReader({ format, compat, warn, local }: ReaderOption
 		try {
 			return decodeObject(withKnownKeys(parse(), keys, report), keys);
 		} catch (error) {
-			if (!isConfigError(error)) throw error;
+			if (!isConfigError(error) || error instanceof UnknownKeysError) throw error;
 			problems.push(error);
 			return {};
 		}

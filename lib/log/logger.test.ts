@@ -70,3 +70,10 @@ it("continues after a line could not be written", () => {
 	logger.info("kept");
 	expect(lines).toEqual([expect.stringContaining("kept")]);
 });
+
+it("cuts a message or a field that quotes a whole file", () => {
+	const { lines, logger } = logOf();
+	logger.info("m".repeat(5_000_000), { error: "e".repeat(5_000_000), count: 2 });
+	expect(lines[0]?.length).toBeLessThan(140_000);
+	expect(lines[0]).toMatch(/m\.\.\. \(cut after 65536 of 5000000 characters\): error="e+\.\.\. \(cut.* count=2\n$/);
+});

@@ -1,6 +1,7 @@
 import type { Clock } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import { oneLine } from "../text/invisible.ts";
+import { limitMessage } from "../text/limit-message.ts";
 
 export const logLevels = ["trace", "debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
@@ -126,7 +127,8 @@ export function createLogger(options: {
 			if (!isEnabled && !isTapped(rank)) return;
 
 			const time = new Date(options.clock.nowMs()).toISOString();
-			const formatLine = (format: LogFormat) => formatters[format](time, level, module, message, fields);
+			const [text, values] = [limitMessage(message), fields && limitFields(fields)];
+			const formatLine = (format: LogFormat) => formatters[format](time, level, module, text, values);
 			if (isEnabled) writeOrDrop(formatLine(options.format ?? "text"));
 			for (const tap of taps)
 				if (rank >= logLevels.indexOf(tap.level)) tap.write(formatLine(tap.json ? "json" : "text"));
@@ -156,6 +158,12 @@ export function createLogger(options: {
 	};
 
 	return createModuleLogger(options.module ?? "");
+}
+
+function limitFields(fields: Fields): Fields {
+	return Object.fromEntries(
+		Object.entries(fields).map(([key, value]) => [key, typeof value === "string" ? limitMessage(value) : value]),
+	);
 }
 
 /**
