@@ -12,7 +12,7 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 import { describeFileError } from "../output/file-reason.ts";
 import { jsonText } from "../output/format.ts";
 import { diagnose } from "./doctor/diagnose.ts";
-import { findingsToJson } from "./doctor/report.ts";
+import { findingsToJson } from "./status/report.ts";
 
 /** The API path for each file in the archive. */
 const apiPathsByFile = {

@@ -3,7 +3,7 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
 import { diagnose } from "./doctor/diagnose.ts";
-import { findingsToJson, formatFindings, formatUnchecked } from "./doctor/report.ts";
+import { findingsToJson, formatFindings, formatUnchecked } from "./status/report.ts";
 
 const exitCodeProblemsFound = 1;
 

@@ -9,8 +9,6 @@ import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { describeFileError } from "../output/file-reason.ts";
 import { outputWidth } from "../output/wrap.ts";
-import { warning } from "./doctor/finding.ts";
-import { formatFindings } from "./doctor/report.ts";
 import { findCertificateObstacles } from "./migrate/certificates.ts";
 import { findReachableServers } from "./migrate/freeze.ts";
 import { findObstacles, type OmittedRecords, unreachableServerWarnings } from "./migrate/obstacles.ts";
@@ -19,6 +17,8 @@ import { runMigration } from "./migrate/steps.ts";
 import { portState } from "./port-state.ts";
 import { countLeftOutRecords, findUnusableRecords, type UnusableRecord } from "./snapshot/left-out.ts";
 import { readSnapshot } from "./snapshot/read-snapshot.ts";
+import { warning } from "./status/finding.ts";
+import { formatFindings } from "./status/report.ts";
 
 export const migrate = simpleCommand({
 	usage: "-from=ADDRESS [options]",

@@ -6,9 +6,9 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
 import { catchStopSignals } from "../signals.ts";
-import { listFindings } from "./doctor/finding.ts";
-import { findingsToJson } from "./doctor/report.ts";
 import { fetchStatus } from "./status/fetch-status.ts";
+import { listFindings } from "./status/finding.ts";
+import { findingsToJson } from "./status/report.ts";
 import { formatClusterStatus } from "./status/text.ts";
 
 const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;

@@ -2,7 +2,7 @@ import type { Client } from "../../../client/index.ts";
 import type { Verdict } from "../../../lib/api/index.ts";
 import { compareProblems } from "../../../lib/api/verdict/finding.ts";
 import { describeFailedQuery, fetchStatus } from "../status/fetch-status.ts";
-import { type Finding, listFindings } from "./finding.ts";
+import { type Finding, listFindings } from "../status/finding.ts";
 import { type DoctorOptions, type LocalFacts, readLocalFacts } from "./local-facts.ts";
 import { findLocalProblems } from "./local-rules.ts";
 

@@ -7,13 +7,13 @@ import { type CertificateFact, parseCertificateFact } from "../../../lib/api/ver
 import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { describeFileError } from "../../output/file-reason.ts";
+import { readServerClocks } from "../status/clocks.ts";
 import { Gaps } from "../status/gaps.ts";
+import { isPortOpen } from "../status/is-port-open.ts";
+import { mapConcurrently } from "../status/map-concurrently.ts";
 import { reachableAddress } from "../status/reachable-address.ts";
-import { readServerClocks } from "./clocks.ts";
-import { isPortOpen } from "./is-port-open.ts";
-import { mapConcurrently } from "./map-concurrently.ts";
+import { gatherKeyrings, type KeyringFact } from "../status/servers.ts";
 import { type DnsLookupResult, queryDns } from "./query-dns.ts";
-import { gatherKeyrings, type KeyringFact } from "./servers.ts";
 
 export interface DoctorOptions {
 	readonly nowMs: () => number;

@@ -3,10 +3,10 @@ import type { HealthCheck } from "../../../lib/api/index.ts";
 import type { Facts } from "../../../lib/api/verdict/facts.ts";
 import { healthy, member, server, serverMember } from "../../../lib/api/verdict/testing/facts.ts";
 import { buildVerdict } from "../../../lib/api/verdict/verdict.ts";
+import { formatFindings } from "../status/report.ts";
 import { formatClusterStatus } from "../status/text.ts";
 import { addLocalChecks } from "./diagnose.ts";
 import type { LocalFacts } from "./local-facts.ts";
-import { formatFindings } from "./report.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
 const healthyLocally = {

@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { readLostServers } from "../doctor/servers.ts";
+import { readLostServers } from "../status/servers.ts";
 import { forceFlags, guardQuorum } from "./quorum-guard.ts";
 
 export const forceLeave = simpleCommand({

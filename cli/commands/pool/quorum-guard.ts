@@ -5,8 +5,8 @@ import { recoveryAdvice, requiredServerCount } from "../../../lib/api/verdict/ru
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
-import { readServers } from "../doctor/servers.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
+import { readServers } from "../status/servers.ts";
 
 /** The `-force` flag, shared by the commands that remove a server from the cluster. */
 export const forceFlags = {

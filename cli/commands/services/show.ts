@@ -16,9 +16,9 @@ import { allNodes, allServices, type HiddenEntries, named } from "../../input/hi
 import { jsonText } from "../../output/format.ts";
 import { describeMissingService } from "../../output/unknown-service.ts";
 import { outputWidth, wrapWithLabel } from "../../output/wrap.ts";
-import { mapConcurrently } from "../doctor/map-concurrently.ts";
-import { readLostServers } from "../doctor/servers.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
+import { mapConcurrently } from "../status/map-concurrently.ts";
+import { readLostServers } from "../status/servers.ts";
 import { listInstances, summarizeService } from "./instances.ts";
 import { formatServiceDetails, formatServiceList, type RoutedService } from "./text.ts";
 

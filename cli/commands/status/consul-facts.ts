@@ -8,12 +8,12 @@ import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
 import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
-import { measureClockSkew } from "../doctor/clocks.ts";
-import { mapConcurrently } from "../doctor/map-concurrently.ts";
-import { readServers } from "../doctor/servers.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
+import { measureClockSkew } from "./clocks.ts";
 import { Gaps } from "./gaps.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
 import { reachableAddress } from "./reachable-address.ts";
+import { readServers } from "./servers.ts";
 
 const timeout = { timeoutMs: 5_000 };
 

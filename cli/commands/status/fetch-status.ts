@@ -3,8 +3,8 @@ import type { Verdict } from "../../../lib/api/index.ts";
 import type { NoFacts } from "../../../lib/api/verdict/facts.ts";
 import { buildVerdict, verdictWithoutFacts } from "../../../lib/api/verdict/verdict.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { findPortConflict } from "../doctor/port-conflict.ts";
 import { readConsulFacts } from "./consul-facts.ts";
+import { findPortConflict } from "./port-conflict.ts";
 import { readVerdict } from "./read-verdict.ts";
 
 const requestTimeoutMs = 5_000;

@@ -5,10 +5,10 @@ import { selectShownProblems } from "../../../lib/api/verdict/shown-problems.ts"
 import { showInvisible } from "../../../lib/text/index.ts";
 import { formatColumns, oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
-import { formatProblemCode, routeCodes, serviceCodes, toFinding } from "../doctor/finding.ts";
-import { formatFindings } from "../doctor/report.ts";
 import { formatAge } from "./age.ts";
+import { formatProblemCode, routeCodes, serviceCodes, toFinding } from "./finding.ts";
 import { formatDegradedByLoss, formatLostServers } from "./lost-text.ts";
+import { formatFindings } from "./report.ts";
 
 const rowsMax = 30;
 const routesMax = 5;
