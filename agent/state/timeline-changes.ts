@@ -5,6 +5,8 @@ import type { Change } from "./timeline.ts";
 
 /** Maximum length of the check output that an entry keeps. */
 const outputLengthMax = 200;
+/** Maximum number of checks that the entry of a removal keeps. */
+const checksMax = 8;
 
 /**
  * Returns the timeline entry for a check, or undefined if its status is unchanged. A first result that fails and a
@@ -60,6 +62,20 @@ export function nodeChange(before: NodeRecord | undefined, after: NodeRecord | u
 		...(before === undefined ? {} : { before: before.address }),
 		...(after === undefined ? {} : { after: after.address }),
 	};
+}
+
+/**
+ * Adds the last statuses of its checks to the removal of an instance or node, because nothing else would show in which
+ * state it was. Failing checks are kept first.
+ */
+export function withLastChecks(change: Change, checks: readonly CheckRecord[]): Change {
+	if (checks.length === 0) return change;
+
+	const failingFirst = checks.toSorted((a, b) => Number(a.status === "passing") - Number(b.status === "passing"));
+	const statuses = failingFirst
+		.slice(0, checksMax)
+		.map((each) => [each.checkId, isStarting(each) ? "starting" : each.status]);
+	return { ...change, checks: Object.freeze(Object.fromEntries(statuses)) };
 }
 
 /** Returns the timeline entry for a session that was created (`isNew`) or that ended. */

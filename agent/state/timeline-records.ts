@@ -22,6 +22,8 @@ export interface ChangeRecord {
 	readonly output?: string;
 	/** Says which of the two statuses is `critical` only because the check had no result yet. */
 	readonly starting?: "before" | "after" | undefined;
+	/** Set if an instance or node was removed: the last status of its checks, or `starting`, by check ID. */
+	readonly checks?: Readonly<Record<string, string>> | undefined;
 	readonly author?: string;
 	readonly note?: string;
 	/** Set if the entry summarizes several changes (to a flapping object, or to many keys in one write): their number. */

@@ -81,6 +81,22 @@ describe("the timeline", () => {
 		expect([...page.changes, ...rest]).toEqual(read());
 	});
 
+	it("keeps the last checks of a removed instance, and the earlier changes of its node", () => {
+		const { store, register, status, read } = start();
+		register(1, "n1", { checks: [checkContent("serfHealth", { status: "critical" })] });
+		status(2, "passing");
+		store.deregister(100, { node: "n1" }, at(3));
+
+		expect(read({ service: "web" }).map(({ kind, checkId, checks }) => [kind, checkId ?? checks])).toEqual([
+			["service", { serfHealth: "critical", "web-http": "passing" }],
+			["check", "web-http"],
+			["check", "serfHealth"],
+			["service", undefined],
+			["node", undefined],
+		]);
+		expect(read({ kinds: ["node"] })[0]?.checks).toEqual({ serfHealth: "critical" });
+	});
+
 	it("has one entry for a check that changes all the time", () => {
 		const { status, read } = start();
 		for (let change = 1; change <= 30; change++) status(change / 10, change % 2 === 1 ? "passing" : "critical");

@@ -22,6 +22,8 @@ const keysPerWriteMax = 20;
 
 /** Measured memory per change for its objects and array slot, excluding strings. */
 const changeBytes = 250;
+/** Estimated memory for each status in `checks`, excluding its ID. */
+const checkBytes = 40;
 
 /** Number of changes in one record of a snapshot. Encoding them takes less than a millisecond. */
 const changesPerRecord = 250;
@@ -270,6 +272,7 @@ export class Timeline {
 		for (const position of recent) this.#remove(position);
 
 		record.before = oldest.before;
+		record.checks = oldest.checks;
 		if (record.starting === "before" || oldest.starting === "before")
 			record.starting = oldest.starting === "before" ? "before" : undefined;
 		record.changes = changes;
@@ -371,6 +374,7 @@ function estimateBytes(record: ChangeRecord): number {
 	return (
 		changeBytes +
 		namesLength +
+		Object.keys(record.checks ?? {}).reduce((sum, id) => sum + id.length + checkBytes, 0) +
 		key.length * 2 +
 		before.length +
 		after.length +
@@ -436,13 +440,18 @@ function createMatcher(
 	const nodeName = node === undefined ? undefined : foldCase(node);
 	const words = search.toLowerCase().split(/\s+/);
 
+	// Changes are read newest first, so the removal of a node's last instance is seen before the node's earlier changes.
+	const previousHosts = new Set<string>();
+	const isHost = (name: string) => previousHosts.has(name) || hostsService(name);
+
 	return (record) => {
 		if (record.timeMs < sinceMs) return false;
 		if (kinds !== undefined && !kinds.includes(record.kind)) return false;
 		if (nodeName !== undefined && (record.node === undefined || !isNamed(record.node, nodeName))) return false;
 		if (session !== undefined && record.session !== session) return false;
 		if (key !== undefined && !matchesPrefix(record, key)) return false;
-		if (serviceName !== undefined && !concernsService(record, serviceName, hostsService)) return false;
+		if (serviceName !== undefined && !concernsService(record, serviceName, isHost)) return false;
+		if (serviceName !== undefined && record.kind === "service") previousHosts.add(record.node ?? "");
 		if (hidesBookkeeping && isBookkeeping(record)) return false;
 		// Search last, so that no result depends on text that the token is not allowed to read.
 		return mayRead(record) && (search === "" || hasWords(record, words));

@@ -118,6 +118,7 @@ function entryJson(change: ChangeRecord) {
 		After: after,
 		Output: output,
 		Starting: change.starting,
+		Checks: change.checks,
 		Author: author,
 		Note: note,
 		Changes: changes,

@@ -154,6 +154,9 @@ export function startLeaderDuties(parts: {
 		if (isFullSyncDue || nowMs - cleanedUpAtMs >= cleanUpMs) {
 			cleanedUpAtMs = nowMs;
 			const knowsPool = nowMs - leaderSinceMs >= fullSyncMs;
+			// Record a server's failure before its removal, so that the history does not show an orderly leave.
+			for (const member of members())
+				if (member.status === "failed" && member.tags["role"] === "consul") await reconcile(member);
 			await raft?.cleanUp(knowsPool);
 			await catalog.removeExpelled(members());
 		}

@@ -7,7 +7,7 @@ import { RecentChanges } from "../recent-changes.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord } from "../records.ts";
 import { checkBytes, recordBytes, serviceBytes } from "../sizes.ts";
 import type { Timeline } from "../timeline.ts";
-import { checkChange, nodeChange, serviceChange } from "../timeline-changes.ts";
+import { checkChange, nodeChange, serviceChange, withLastChecks } from "../timeline-changes.ts";
 import type { TableName, Watches } from "../watches.ts";
 import type { InstanceTables } from "./long-instance-lists.ts";
 
@@ -262,8 +262,8 @@ export class CatalogTables {
 		this.#servicesOfNodeChanged(index, record.node);
 	}
 
-	/** Removes a node. The caller must already have removed its services and checks. */
-	removeNode(index: number, record: NodeRecord): void {
+	/** Removes a node. The caller must already have removed its services and checks; `checks` were its own. */
+	removeNode(index: number, record: NodeRecord, checks: readonly CheckRecord[]): void {
 		const name = foldCase(record.node);
 		this.#unindexNode(record);
 		this.#nodes.delete(compositeKey(name));
@@ -272,7 +272,7 @@ export class CatalogTables {
 		this.#tableChanged(index, "nodes");
 		this.#watches.changed("node", name);
 		this.#watches.changed("node-services", name);
-		this.#recordNodeChange(record, undefined);
+		this.#recordNodeChange(record, undefined, checks);
 		this.#dependents.nodeRemoved(index, record.node);
 	}
 
@@ -293,11 +293,11 @@ export class CatalogTables {
 		this.#serviceChanged(index, record.service);
 	}
 
-	/** Removes a service. The caller must already have removed its checks. */
-	removeService(index: number, record: ServiceRecord): void {
+	/** Removes a service. The caller must already have removed its checks; `checks` applied to it. */
+	removeService(index: number, record: ServiceRecord, checks: readonly CheckRecord[]): void {
 		this.#services.delete(compositeKey(foldCase(record.node), foldCase(record.id)));
 		this.#unindexService(record);
-		this.#recordServiceChange(record, undefined);
+		this.#recordServiceChange(record, undefined, checks);
 		this.#tableChanged(index, "services");
 		this.#nodeServicesChanged(index, record.node);
 		this.#instanceRemoved(index, record.service);
@@ -362,17 +362,25 @@ export class CatalogTables {
 		this.#indexes = Object.freeze({ ...noIndexes, ...indexes });
 	}
 
-	#recordNodeChange(before: NodeRecord | undefined, after: NodeRecord | undefined): void {
+	#recordNodeChange(
+		before: NodeRecord | undefined,
+		after: NodeRecord | undefined,
+		lastChecks: readonly CheckRecord[] = [],
+	): void {
 		const change = this.#timeline.isRecording ? nodeChange(before, after) : undefined;
 		if (change === undefined) return;
-		this.#timeline.add(change);
+		this.#timeline.add(withLastChecks(change, lastChecks));
 		this.#timeline.touch("node", change.node ?? "", after !== undefined);
 	}
 
-	#recordServiceChange(before: ServiceRecord | undefined, after: ServiceRecord | undefined): void {
+	#recordServiceChange(
+		before: ServiceRecord | undefined,
+		after: ServiceRecord | undefined,
+		lastChecks: readonly CheckRecord[] = [],
+	): void {
 		const change = this.#timeline.isRecording ? serviceChange(before, after) : undefined;
 		if (change === undefined) return;
-		this.#timeline.add(change);
+		this.#timeline.add(withLastChecks(change, lastChecks));
 		if (before !== undefined && before.service !== after?.service) this.#touchService(before.service);
 		if (after !== undefined) {
 			const exists = true;

@@ -198,14 +198,20 @@ export function ensureCheck(tables: CatalogTables, index: number, node: string, 
 function removeNode(tables: CatalogTables, index: number, name: string): void {
 	const node = tables.node(name);
 	if (node === undefined) return;
+
+	const nodeChecks = tables.checksOfInstance(name, "");
+	const services = tables.servicesOfNode(name).map((each) => [each, tables.checksOfInstance(name, each.id)] as const);
+
 	for (const check of tables.checksOfNode(name)) tables.removeCheck(index, check);
-	for (const service of tables.servicesOfNode(name)) tables.removeService(index, service);
-	tables.removeNode(index, node);
+	for (const [service, checks] of services) tables.removeService(index, service, [...nodeChecks, ...checks]);
+	tables.removeNode(index, node, nodeChecks);
 }
 
 function removeService(tables: CatalogTables, index: number, node: string, id: string): void {
 	const service = tables.service(node, id);
 	if (service === undefined) return;
-	for (const check of tables.checksOfInstance(node, id)) tables.removeCheck(index, check);
-	tables.removeService(index, service);
+
+	const checks = tables.checksOfInstance(node, id);
+	for (const check of checks) tables.removeCheck(index, check);
+	tables.removeService(index, service, [...tables.checksOfInstance(node, ""), ...checks]);
 }

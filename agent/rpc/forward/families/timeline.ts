@@ -1,5 +1,14 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { bodyValue, decodeBody, listOf, number, objectOf, text, toPlainData } from "../../../../lib/json/index.ts";
+import {
+	bodyValue,
+	decodeBody,
+	listOf,
+	mapOf,
+	number,
+	objectOf,
+	text,
+	toPlainData,
+} from "../../../../lib/json/index.ts";
 import type { Endpoints, TimelineEndpoints } from "../../../endpoints/index.ts";
 import type { TimelineQuery, TimelineRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
@@ -45,6 +54,7 @@ const changeDecoder = objectOf(
 		after: text,
 		output: text,
 		starting: text,
+		checks: mapOf(text),
 		author: text,
 		note: text,
 		changes: number,
