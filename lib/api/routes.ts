@@ -11,6 +11,8 @@ export interface RouteReport {
 	 * are scoped to their project, so several projects can use the same address.
 	 */
 	readonly Project?: string;
+	/** The balancer's `-http-port` or `-https-port` for this address, unless it is the scheme's default. */
+	readonly Port?: number;
 	/** The exact path that the route matches, as set by Traefik's `Path`. Longer paths go to other routes. */
 	readonly WholePath?: string;
 	/**
