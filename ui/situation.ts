@@ -1,5 +1,6 @@
 import type { AutopilotState, BriefServiceSummary, MergedRoute, Problem, TimelineEntry } from "../lib/api/index.ts";
 import { unknownCodes } from "../lib/api/problems.ts";
+import type { Ejection } from "../lib/catalog/instance-state.ts";
 import { type Counts, describeCounts, type State, stateOfCounts } from "./health.ts";
 
 // Derives the states of servers, services and routes from the agent's responses. All pages use these states, so that
@@ -61,6 +62,11 @@ export function isCausedByLoss({ name, sinceMs }: LostServerInfo, { Node, After,
 	return Node === name && After === undefined && Math.abs(Date.parse(Time) - sinceMs) < removalWindowMs;
 }
 
+/** Returns whether a timeline entry removes an instance or node whose agent had stopped responding. */
+export function isLoss({ Checks, FirstTime }: TimelineEntry): boolean {
+	return Checks?.["serfHealth"] === "critical" && FirstTime === undefined;
+}
+
 export interface ServiceState {
 	readonly name: string;
 	readonly state: State;
@@ -73,18 +79,24 @@ export interface ServiceState {
 	readonly summary: BriefServiceSummary | undefined;
 }
 
+export const startingReason = "Starting: a check has no result yet";
+
 /** Returns all services, including those that were lost with a server. */
 export function buildServiceStates(
 	summaries: readonly BriefServiceSummary[],
 	lost: readonly LostServerInfo[],
+	ejections: readonly Ejection[] = [],
 ): readonly ServiceState[] {
+	const ejectionsByService = Map.groupBy(ejections, ({ Service }) => Service);
 	const lostServerByService = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
 
 	const present = summaries.map((summary): ServiceState => {
 		const { Name: name, ChangedAt: changed } = summary;
-		const counts = toHealthCounts(summary);
-		const isOnlyStarting = counts.starting !== 0 && counts.critical + counts.warning + counts.maintenance === 0;
-		const reason = isOnlyStarting ? "Starting: a check has no result yet" : summary.Reason;
+		const ejected = ejectionsByService.get(name) ?? [];
+		const counts = toHealthCounts(summary, ejected.length);
+		const isOnlyStarting = counts.starting !== 0 && counts.critical + counts.warning === 0;
+		const checkReason = isOnlyStarting ? startingReason : summary.Reason;
+		const reason = counts.critical === 0 ? (ejected[0]?.Problem ?? checkReason) : checkReason;
 		const server = lostServerByService.get(name);
 		// The services that are still in the map after this loop have no instances left.
 		lostServerByService.delete(name);
@@ -113,15 +125,25 @@ export function buildServiceStates(
 	return [...present, ...fullyLost].filter(({ name }) => name !== serversService);
 }
 
-function toHealthCounts(service: BriefServiceSummary): Counts {
+/** The agent's summary does not know of ejections, so it counts those instances as passing, unchecked or warning. */
+function toHealthCounts(service: BriefServiceSummary, ejectionCount: number): Counts {
 	const { InstancesStarting: starting = 0 } = service;
+
+	let ejected = 0;
+	const withoutEjected = (count: number) => {
+		const taken = Math.min(count, ejectionCount - ejected);
+		ejected += taken;
+		return count - taken;
+	};
+
 	return {
 		starting,
 		critical: service.InstancesCritical - starting,
-		warning: service.InstancesWarning,
-		passing: service.InstancesPassing,
 		maintenance: service.InstancesMaintenance,
-		none: service.InstancesUnchecked,
+		passing: withoutEjected(service.InstancesPassing),
+		none: withoutEjected(service.InstancesUnchecked),
+		warning: withoutEjected(service.InstancesWarning),
+		ejected,
 	};
 }
 
@@ -153,19 +175,20 @@ export function buildRouteStates(
 	routes: readonly MergedRoute[],
 	services: readonly ServiceState[],
 ): readonly RouteState[] {
-	const reasons = new Map(services.filter(({ reason }) => reason !== "").map(({ name, reason }) => [name, reason]));
+	const unhealthy = new Map(services.filter(({ reason }) => reason !== "").map((each) => [each.name, each]));
 
 	return routes.map((route) => {
 		const [problem = ""] = route.Problems;
 		const isCausedByService = route.Cause === "check-failing" || route.Cause === "no-instance";
-		const serviceReason = isCausedByService ? reasons.get(route.Service) : undefined;
+		const service = isCausedByService ? unhealthy.get(route.Service) : undefined;
+		const isStarting = route.State === "degraded" && service?.state === "starting";
 
 		return {
 			route,
 			name: route.Address || "No address",
-			state: routeStates[route.State],
-			reason: serviceReason ?? problem,
-			followsService: serviceReason !== undefined,
+			state: isStarting ? "starting" : routeStates[route.State],
+			reason: service?.reason ?? problem,
+			followsService: service !== undefined,
 		};
 	});
 }
@@ -174,6 +197,7 @@ export function buildRouteStates(
 export function stateOfProblem({ Code, Severity }: Problem): State {
 	if (Severity === "failure") return "critical";
 	if (Code === "maintenance" || Code === "service-maintenance") return "maintenance";
+	if (Code === "service-starting") return "starting";
 	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
 }
 

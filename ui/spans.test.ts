@@ -54,6 +54,52 @@ test("a bar begins when the instance was registered, and shows flapping as a war
 	]);
 });
 
+const registration = (at: number, fields: Partial<TimelineEntry>): TimelineEntry => ({
+	...{ ID: `${at}.0`, Time: time(at), Kind: "service", Node: "n" },
+	...fields,
+});
+const healthy = { CheckID: "http", Status: "passing" };
+
+test("a bar keeps the time before a restart, and shows the gap", () => {
+	const maintenance = "_service_maintenance:web";
+	const changes = [
+		{ ...change(45, "critical", "passing"), Starting: "before" as const },
+		registration(40, { After: ":80" }),
+		registration(30, { Before: ":80", Checks: { http: "passing", [maintenance]: "critical" } }),
+		change(25, undefined, "critical", maintenance),
+		change(20, "critical", "passing"),
+		change(10, "passing", "critical"),
+	];
+	expect(brief([healthy], changes, range)).toEqual([
+		"passing 0-10",
+		"critical 10-20 critical at 10",
+		"passing 20-25",
+		"maintenance 25-30 critical at 25",
+		"absent 30-40",
+		"starting 40-45",
+		"passing 45-60",
+	]);
+});
+
+test("a bar shows a loss until the instance returns", () => {
+	const lost = [
+		registration(30, { Before: ":80", Checks: { serfHealth: "critical", http: "passing" } }),
+		change(29, "passing", "critical", "serfHealth"),
+	];
+	const before = ["passing 0-29", "critical 29-30 critical at 29"];
+	expect(brief([], lost, range)).toEqual([...before, "critical 30-60 lost with n"]);
+	expect(brief([healthy], [registration(50, { After: ":80" }), ...lost], range)).toEqual([
+		...before,
+		"critical 30-50 lost with n",
+		"passing 50-60",
+	]);
+});
+
+test("a bar does not guess the state before a removal that an older server has recorded", () => {
+	const changes = [registration(40, { After: ":80" }), registration(30, { Before: ":80" })];
+	expect(brief([healthy], changes, range)).toEqual(["undefined 0-30", "absent 30-40", "passing 40-60"]);
+});
+
 test("a cell shows its worst state, however short it was", () => {
 	const states = [undefined, "passing", "critical", "passing"] as const;
 	const limits = [0, 10, 25, 26, 40];

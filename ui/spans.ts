@@ -1,13 +1,14 @@
 import { stateOfCheck as stateOfStatus, type TimelineEntry } from "../lib/api/index.ts";
 import type { CheckFacts } from "../lib/catalog/instance-state.ts";
 import { type State, severity, stateOfCheck } from "./health.ts";
+import { isLoss } from "./situation.ts";
 
 /** A period during which the state did not change. Times are in milliseconds since the Unix epoch. */
 export interface Span {
 	readonly fromMs: number;
 	readonly toMs: number;
-	/** Undefined if nothing existed, or if the state is not known. */
-	readonly state: State | undefined;
+	/** `absent` after a deregistration. Undefined before the first registration, or if the state is not known. */
+	readonly state: State | "absent" | undefined;
 	/** The reason for the state, such as the first line of a check's output. */
 	readonly reason: string;
 }
@@ -17,28 +18,82 @@ export interface Range {
 	readonly toMs: number;
 }
 
-/** The current state of a check. */
+/** The span of a single check, or of the checks of a registered object. */
+type CheckSpan = Span & { readonly state: State | undefined };
+
+/** The state of a check now, or when its instance or node was removed. */
 interface Check extends CheckFacts {
 	readonly Notes?: string;
 }
 
 /**
- * Returns the states of an instance or node over time, oldest first. The state at each moment is `maintenance` if a
- * maintenance check existed then, and otherwise the worst state of its checks. `checks` are the current checks, and
- * `entries` are the changes to the checks and to the registration, newest first.
+ * Returns the states of an instance, a node or a check over time, oldest first. `checks` are the current checks, and
+ * `entries` are the changes to the checks and to the registration, newest first. Every registration keeps its own past,
+ * and the time between two of them is an outage.
  */
 export function buildSpans(checks: readonly Check[], entries: readonly TimelineEntry[], range: Range): readonly Span[] {
-	const ids = new Set([...checks.map(({ CheckID: id }) => id), ...entries.flatMap(({ CheckID: id }) => id ?? [])]);
-	const start = Math.max(range.fromMs, findRegistrationMs(entries));
+	const spans: Span[] = [];
+	let toMs = range.toMs;
+	let lastChecks: readonly Check[] | undefined = checks;
+	let changes: TimelineEntry[] = [];
 
-	const spansPerCheck = [...ids].map((id) => {
-		const current = checks.find(({ CheckID }) => CheckID === id);
-		return buildCheckSpans(
-			current,
+	// Adds the period that begins at `timeMs` before the later ones. Without a fixed state, the checks decide.
+	const prepend = (timeMs: number, fixed?: Pick<Span, "state" | "reason">) => {
+		const period = { fromMs: Math.min(Math.max(timeMs, range.fromMs), toMs), toMs };
+		if (period.fromMs < toMs)
+			spans.unshift(...(fixed ? [{ ...period, ...fixed }] : buildRegisteredSpans(lastChecks ?? [], changes, period)));
+		toMs = period.fromMs;
+	};
+
+	for (const entry of entries) {
+		const { Kind, Before, After, Time, FirstTime } = entry;
+		if (Kind === "check") changes.push(entry);
+		const isUpdate = Before !== undefined && After !== undefined && FirstTime === undefined;
+		if (Kind === "check" || isUpdate) continue;
+
+		const absence = isLoss(entry) ? ({ state: "critical", reason: `lost with ${entry.Node}` } as const) : absent;
+		prepend(Date.parse(Time), After === undefined ? absence : undefined);
+		if (FirstTime !== undefined) prepend(Date.parse(FirstTime), describeFlapping(entry));
+
+		lastChecks = Before === undefined ? undefined : toChecks(entry);
+		changes = [];
+	}
+
+	prepend(range.fromMs, lastChecks === undefined ? { state: undefined, reason: "" } : undefined);
+	return spans;
+}
+
+const absent = { state: "absent", reason: "" } as const;
+
+/** An entry with a first time summarizes many changes. That period is shown as a warning. */
+function describeFlapping({ Changes }: TimelineEntry) {
+	return { state: "warning", reason: `changed ${Changes} times` } as const;
+}
+
+/** Returns the checks that an instance or node had when it was removed. */
+function toChecks({ Checks = {} }: TimelineEntry): readonly Check[] {
+	return Object.entries(Checks).map(([CheckID, Status]) =>
+		Status === "starting" ? { CheckID, Status: "critical", Starting: true } : { CheckID, Status },
+	);
+}
+
+/**
+ * Returns the states during one registration. The state at each moment is `maintenance` if a maintenance check existed
+ * then, and otherwise the worst state of the checks. `checks` are those at the end of the range.
+ */
+function buildRegisteredSpans(
+	checks: readonly Check[],
+	entries: readonly TimelineEntry[],
+	range: Range,
+): readonly Span[] {
+	const ids = new Set([...checks.map(({ CheckID: id }) => id), ...entries.flatMap(({ CheckID: id }) => id ?? [])]);
+	const spansPerCheck = [...ids].map((id) =>
+		buildCheckSpans(
+			checks.find(({ CheckID }) => CheckID === id),
 			entries.filter(({ CheckID }) => CheckID === id),
-			{ fromMs: start, toMs: range.toMs },
-		);
-	});
+			range,
+		),
+	);
 
 	// Cut the range wherever any check changes, so that each check has a single state between two boundaries.
 	const times = [
@@ -63,14 +118,6 @@ export function buildSpans(checks: readonly Check[], entries: readonly TimelineE
 	return spans;
 }
 
-/** Returns when the instance or node was registered, or 0 if that was before the oldest entry. */
-function findRegistrationMs(entries: readonly TimelineEntry[]): number {
-	const created = entries.find(
-		({ Kind: kind, Before: before }) => (kind === "service" || kind === "node") && before === undefined,
-	);
-	return created === undefined ? 0 : Date.parse(created.Time);
-}
-
 /**
  * Reconstructs the states of one check. Starts from its current state and walks back through its changes, so the result
  * is newest first. Periods in which the check did not exist get no span.
@@ -79,8 +126,8 @@ function buildCheckSpans(
 	current: Check | undefined,
 	entries: readonly TimelineEntry[],
 	{ fromMs, toMs }: Range,
-): readonly Span[] {
-	const spans: Span[] = [];
+): readonly CheckSpan[] {
+	const spans: CheckSpan[] = [];
 	let until = toMs;
 	let state = current === undefined ? undefined : stateOfCheck(current);
 	let reason = (current?.Output || current?.Notes || "").trim().split("\n", 1)[0] ?? "";
@@ -93,14 +140,12 @@ function buildCheckSpans(
 	};
 
 	for (const entry of entries) {
-		const { CheckID: id = "", Time: time, FirstTime: first, Changes: changes, Before: before, Output: output } = entry;
+		const { CheckID: id = "", Time: time, FirstTime: first, Before: before, Output: output } = entry;
 		reason ||= output ?? "";
 		closeSpan(Date.parse(time));
 
-		// An entry with a first time summarizes many changes of a flapping check. That period is shown as a warning.
 		if (first !== undefined) {
-			state = "warning";
-			reason = `changed ${changes} times`;
+			({ state, reason } = describeFlapping(entry));
 			closeSpan(Date.parse(first));
 		}
 
@@ -114,7 +159,7 @@ function buildCheckSpans(
 }
 
 /** Returns the state and reason of the worst span. Maintenance takes precedence over all other states. */
-function findWorstState(spans: readonly Span[]): Pick<Span, "state" | "reason"> {
+function findWorstState(spans: readonly CheckSpan[]): Pick<Span, "state" | "reason"> {
 	const maintenance = spans.find(({ state }) => state === "maintenance");
 	const [worst] = spans.toSorted((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
 	const { state, reason } = maintenance ?? worst ?? { state: undefined, reason: "" };
@@ -132,7 +177,8 @@ export function buildCells(
 ): readonly (Span | undefined)[] {
 	const cellMs = (toMs - fromMs) / count;
 	// A short start must not hide the minutes in which the instance was healthy.
-	const rank = ({ state = "none" }: Span) => (state === "starting" ? Number.MAX_SAFE_INTEGER : severity[state]);
+	const ranks = { ...severity, absent: severity.ejected, starting: Number.MAX_SAFE_INTEGER };
+	const rank = ({ state = "none" }: Span) => ranks[state];
 	const worstFirst = spans.filter(({ state }) => state !== undefined).sort((a, b) => rank(a) - rank(b));
 
 	return Array.from({ length: count }, (_, at) =>

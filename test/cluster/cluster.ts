@@ -39,6 +39,11 @@ export class ClusterAgent {
 		this.#program = launchAgent([`-node=${this.name}`, ...this.#args], { words, host, client, ...this.#options });
 	}
 
+	/** Sends a signal that does not end the agent, such as SIGSTOP. */
+	signal(name: NodeJS.Signals): void {
+		this.#program?.child.kill(name);
+	}
+
 	/** Sends a signal, and resolves with the exit code or the signal name when the agent has exited. */
 	async end(signal: NodeJS.Signals): Promise<number | string | undefined> {
 		const ending = this.#program;

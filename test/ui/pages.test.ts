@@ -134,13 +134,13 @@ describe("services and nodes in Chromium", () => {
 		await ui.leave();
 	});
 
-	it("keeps what was removed, and says what does not exist", async () => {
+	it("says what was removed, and what does not exist", async () => {
 		await register("old-1", "passing", "fine", "old");
 		const page = await ui.open("dc1/services/old/instances");
 		await row(page, /^Healthy old-1/).waitFor();
 		await agent.client.catalog.deregister({ Node: "node-old-1" });
 		await page.getByText("The last instance left at").waitFor();
-		await page.getByRole("button", { name: "old-1" }).waitFor();
+		expect(await row(page, /old-1/).count()).toBe(0);
 		await expectAccessibleIfLong(page);
 		await savePicture(page, "removed service");
 		await ui.leave();

@@ -6,7 +6,8 @@ import { useLiveList } from "./live-list.ts";
 import { fetchJson, StatusError } from "./request.ts";
 
 /** A check in a `?brief` response. `Output` contains only the first line, and only if the check is failing. */
-export type BriefCheck = Omit<HealthCheck, "Output" | "Notes" | "Definition"> & Partial<Pick<HealthCheck, "Output">>;
+export type BriefCheck = Omit<HealthCheck, "Output" | "Notes" | "Definition"> &
+	Partial<Pick<HealthCheck, "Output">> & { readonly Starting?: true };
 
 export interface BriefEntry extends Omit<ServiceEntry, "Checks"> {
 	readonly Checks: readonly BriefCheck[];

@@ -1,4 +1,4 @@
-import { type ReadonlySignal, signal, useComputed, useSignal } from "@preact/signals";
+import { computed, type ReadonlySignal, signal, useComputed, useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { openChanges } from "./changes.ts";
 import type { Watched } from "./event-stream.ts";
@@ -22,6 +22,11 @@ export interface Failure {
 	/** The HTTP status, or 0 if there was no response. */
 	readonly status: number;
 	readonly since: Date;
+}
+
+export interface Interruption extends Failure {
+	/** The time of the last good response. */
+	readonly answeredAt: Date;
 }
 
 /** The result of one read of a page's data. */
@@ -50,7 +55,13 @@ document.addEventListener("visibilitychange", () => {
 });
 
 /** The failure that keeps the pages from updating, or undefined while they are live. */
-export const interruption = signal<Failure | undefined>(undefined);
+export const interruption = signal<Interruption | undefined>(undefined);
+
+/**
+ * Set while the data on the pages may be out of date, because the agent does not respond or has no leader. A denial
+ * does not count, because it removes the data.
+ */
+export const staleness = computed(() => (interruption.value?.status === 403 ? undefined : interruption.value));
 
 /** Passes new data to the page. */
 export type Show<T> = (data: Pick<Page<T>, "value" | "isPartial">) => void;
@@ -89,8 +100,7 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 		};
 
 		const fail = (error: unknown) => {
-			// If updates were arriving until this failure, the value was correct up to the moment of the failure.
-			const readAt = isUpToDate ? new Date() : state.peek().readAt;
+			const readAt = isUpToDate ? currentAsOf(state.peek()) : state.peek().readAt;
 			isUpToDate = false;
 			state.value = withFailure({ ...state.peek(), readAt }, error);
 		};
@@ -99,11 +109,17 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 		return () => {
 			controller.abort();
 			// A hidden tab receives no changes, so its data is current only up to this moment.
-			if (isUpToDate) state.value = { ...state.peek(), readAt: new Date() };
+			if (isUpToDate) state.value = { ...state.peek(), readAt: currentAsOf(state.peek()) };
 		};
 	}, [visible]);
 
 	return useComputed(() => state.value);
+}
+
+/** Returns until when data is known to be correct if its updates have not failed. A frozen agent causes no failure. */
+export function currentAsOf({ readAt }: Live<unknown>): Date {
+	const since = staleness.peek()?.answeredAt ?? new Date();
+	return readAt !== undefined && readAt > since ? readAt : since;
 }
 
 /**

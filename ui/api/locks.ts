@@ -1,12 +1,79 @@
 import type { SessionLocks } from "../../lib/api/index.ts";
 import { parseWithFlags } from "./keys.ts";
 import type { Page } from "./live.ts";
-import { fetchJson, StatusError, sendWrite } from "./request.ts";
+import { fetchJson, isDenial, StatusError, sendWrite } from "./request.ts";
+import { readTimeline } from "./timeline.ts";
+
+/** A key that a session has locked. */
+export interface Lock {
+	readonly name: string;
+	readonly session: SessionLocks;
+	/** Every contender for a semaphore locks a key of its own, so that key does not show who holds the semaphore. */
+	readonly role: "holder" | "waiter" | "unknown";
+	/** Undefined if the history does not show when the session got the lock. */
+	readonly since: string | undefined;
+}
+
+export interface Locks {
+	readonly sessions: readonly SessionLocks[];
+	readonly locks: readonly Lock[];
+}
+
+/** The contenders of additional semaphores have an unknown role, because each semaphore takes two requests. */
+const semaphoresMax = 20;
 
 /** Reads the sessions with their locks. The result is polled, because renewing a session does not count as a change. */
-export async function readLocks(signal: AbortSignal): Promise<Page<readonly SessionLocks[]>> {
-	const { value, isPartial } = await fetchJson<readonly SessionLocks[]>("v1/disco/locks", signal);
-	return { value, isPartial };
+export async function readLocks(signal: AbortSignal): Promise<Page<Locks>> {
+	const [{ value: sessions, isPartial }, changes] = await Promise.all([
+		fetchJson<readonly SessionLocks[]>("v1/disco/locks", signal),
+		readTimeline({ kind: "lock", limit: "1000" }, signal),
+	]);
+
+	const locked = sessions.flatMap((session) => session.Keys.map((name) => ({ name, session })));
+	const semaphoreKeys = [...new Set(locked.flatMap((each) => semaphoreKey(each) ?? []))].slice(0, semaphoresMax);
+	const semaphores = new Map(
+		await Promise.all(semaphoreKeys.map(async (key) => [key, await readSemaphore(key, signal)] as const)),
+	);
+	// The oldest entries come first, so that the newest one of each key remains.
+	const lastChanges = new Map(changes.value.Entries.toReversed().map((entry) => [entry.Key, entry]));
+
+	const locks = locked.map((each): Lock => {
+		const { ID: id } = each.session;
+		const key = semaphoreKey(each);
+		const semaphore = key === undefined ? null : semaphores.get(key);
+		if (semaphore === undefined) return { ...each, role: "unknown", since: undefined };
+
+		const change = lastChanges.get(each.name);
+		const lockedAt = change?.After === id ? change.Time : undefined;
+		if (semaphore === null) return { ...each, role: "holder", since: lockedAt };
+		if (!semaphore.value.includes(id)) return { ...each, role: "waiter", since: lockedAt };
+
+		const joined = semaphore.changes.find(
+			({ Before, After }) => After?.includes(id) && Before !== null && !Before?.includes(id),
+		);
+		return { ...each, role: "holder", since: joined?.Time };
+	});
+	return { value: { sessions, locks }, isPartial };
+}
+
+/** Returns the key that lists the holders, if a locked key has the form `PREFIX/SESSION` of a semaphore's contender. */
+function semaphoreKey({ name, session }: Pick<Lock, "name" | "session">): string | undefined {
+	return name.endsWith(`/${session.ID}`) ? `${name.slice(0, -session.ID.length)}.lock` : undefined;
+}
+
+/** Reads a semaphore's list of holders, and its changes. Returns null if it does not exist, or undefined if it is hidden. */
+async function readSemaphore(key: string, signal: AbortSignal) {
+	try {
+		const [pairs, changes] = await Promise.all([
+			fetchJson<readonly KeyRecord[]>(`v1/kv/?${new URLSearchParams({ key })}`, signal),
+			readTimeline({ kind: "key", key, limit: "100" }, signal),
+		]);
+		return { value: atob(pairs.value[0]?.Value ?? ""), changes: changes.value.Entries };
+	} catch (error) {
+		if (isDenial(error)) return undefined;
+		if (error instanceof StatusError && error.status === 404) return null;
+		throw error;
+	}
 }
 
 interface KeyRecord {

@@ -1,10 +1,12 @@
 import { computed, type Signal, signal } from "@preact/signals";
-import { useEffect, useLayoutEffect } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../lib/api/index.ts";
+import { type CheckFacts, listEjections, stateOfInstance } from "../../lib/catalog/instance-state.ts";
 import type { State } from "../health.ts";
 import { buildRouteStates, buildServiceStates, findLostServers } from "../situation.ts";
 import { usePolled } from "./consumers.ts";
-import { interruption, isVisible, type Live, notLoaded, withFailure } from "./live.ts";
+import { useHeartbeat } from "./heartbeat.ts";
+import { interruption, isVisible, type Live, notLoaded, staleness, withFailure } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
 import { fetchJson, type JsonResponse } from "./request.ts";
 import { isAnonymous } from "./token.ts";
@@ -16,14 +18,39 @@ export const liveServices = signal<Live<readonly BriefServiceSummary[]>>(notLoad
 export const liveServers = signal<Live<AutopilotState>>(notLoaded);
 export const liveVerdict = signal<Live<Verdict>>(notLoaded);
 
-/** The current verdict. It is undefined after a failed read, because an outdated status would be misleading. */
-export const verdict = computed(() => (liveVerdict.value.failure === undefined ? liveVerdict.value.value : undefined));
+/**
+ * The current verdict. It is undefined if it may be outdated, because that would be misleading. An agent without a leader
+ * still explains why, but its verdict is old until it reports a problem.
+ */
+export const verdict = computed(() => {
+	const { value, failure } = liveVerdict.value;
+	const isOld = staleness.value !== undefined && (staleness.value.status === 0 || value?.Status === "ok");
+	return failure === undefined && !isOld ? value : undefined;
+});
 export const problems = computed(() => verdict.value?.Problems ?? []);
 
 export const lostServers = computed(() => findLostServers(liveServers.value.value));
-export const services = computed(() => buildServiceStates(liveServices.value.value ?? [], lostServers.value));
+const ejections = computed(() => listEjections(liveVerdict.value.value?.Routes ?? []));
+export const services = computed(() =>
+	buildServiceStates(liveServices.value.value ?? [], lostServers.value, ejections.value),
+);
 export const balancers = computed(() => liveVerdict.value.value?.Balancers ?? []);
 export const routes = computed(() => buildRouteStates(liveVerdict.value.value?.Routes ?? [], services.value));
+
+/** Says why a balancer has ejected an instance, or returns undefined if none has. */
+export function ejectionOf(node: string, id: string): string | undefined {
+	return ejections.value.find(({ Node, ID }) => Node === node && ID === id)?.Problem;
+}
+
+/** Returns an instance's state for any page. With `isStale` set to false, it is the last state that was known. */
+export function instanceState(
+	node: string,
+	id: string,
+	checks: readonly (CheckFacts & { readonly ServiceID: string })[],
+	isStale = staleness.value !== undefined,
+): State {
+	return stateOfInstance(checks, { isEjected: ejectionOf(node, id) !== undefined, isStale });
+}
 
 /** Recent samples of the requests per second, oldest first. */
 export const rates = signal<readonly number[]>([]);
@@ -93,7 +120,13 @@ export function StatusLoader() {
 	usePublish(liveServices, live);
 	usePublish(liveVerdict, polledVerdict);
 	usePublish(liveServers, servers);
-	usePublish(interruption, live.failure);
+
+	const heartbeat = useHeartbeat();
+	const listFailure = useMemo(
+		() => live.failure && { ...live.failure, answeredAt: live.readAt ?? live.failure.since },
+		[live],
+	);
+	usePublish(interruption, heartbeat ?? listFailure);
 
 	// Record a sample of the request rate for each new verdict.
 	useLayoutEffect(() => {

@@ -1,7 +1,9 @@
 import { type HealthCheck, isMaintenanceCheck, reasonOfCheck } from "../../lib/api/index.ts";
 import { severity, stateOfCheck } from "../health.ts";
+import { withDrainTime } from "./time.tsx";
 
-export type Check = Pick<HealthCheck, "CheckID" | "Name" | "Status"> & Partial<HealthCheck>;
+export type Check = Pick<HealthCheck, "CheckID" | "Name" | "Status"> &
+	Partial<HealthCheck> & { readonly Starting?: true };
 
 /** Sorts checks, worst first. Among checks in the same state, an instance's own come before those of its node. */
 export function worstFirst<Each extends Check>(checks: readonly Each[]): readonly Each[] {
@@ -27,7 +29,9 @@ export function Outputs({ checks }: { readonly checks: readonly Check[] }) {
 			{checks.map((check) => (
 				<span key={check.CheckID} class="output">
 					<span class="quiet">
-						{[checkName(check), check.Interval && `every ${check.Interval}`, check.Notes].filter(Boolean).join(", ")}
+						{[checkName(check), check.Interval && `every ${check.Interval}`, withDrainTime(check.Notes ?? "")]
+							.filter(Boolean)
+							.join(", ")}
 						{"\n"}
 					</span>
 					{check.Output?.trimEnd() || (stateOfCheck(check) === "starting" && "No result yet")}

@@ -9,6 +9,7 @@ const stateOptions = [
 	["", "All"],
 	["problem", "Problems"],
 	["critical", "Down"],
+	["ejected", "Ejected"],
 	["warning", "Warning"],
 	["maintenance", "In maintenance"],
 	["starting", "Starting"],

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
-import type { Failure, Live } from "../api/live.ts";
+import { currentAsOf, type Failure, type Live, staleness } from "../api/live.ts";
 import { openLogin } from "../api/login.ts";
 import { headline } from "../api/situation.ts";
 import { isAnonymous } from "../api/token.ts";
@@ -96,7 +96,11 @@ interface LoadedProps<T> {
  * Renders `children` with the data, below at most one notice: a denied permission, another failure, or entries that
  * ACLs may have hidden. Shows a skeleton until the data arrives.
  */
-export function Loaded<T>({ live: { value, failure, readAt, isPartial }, children }: LoadedProps<T>) {
+export function Loaded<T>({ live, children }: LoadedProps<T>) {
+	const { value, isPartial } = live;
+	const failure = live.failure?.status === 403 ? live.failure : (staleness.value ?? live.failure);
+	const readAt = live.failure === undefined && value !== undefined ? currentAsOf(live) : live.readAt;
+
 	return (
 		<>
 			{failure?.status === 403 && settings.acls ? (

@@ -1,5 +1,7 @@
+import { staleness } from "../api/live.ts";
 import { parseCause } from "../cause.ts";
 import type { State } from "../health.ts";
+import { withDrainTime } from "./time.tsx";
 
 /** The label for each state, which screen readers announce for the icon. */
 export const stateLabels: Readonly<Record<State, string>> = {
@@ -8,6 +10,8 @@ export const stateLabels: Readonly<Record<State, string>> = {
 	passing: "Healthy",
 	maintenance: "In maintenance",
 	starting: "Starting",
+	ejected: "Ejected",
+	unknown: "Unknown",
 	none: "No checks",
 };
 
@@ -23,13 +27,17 @@ const shapes: Readonly<Record<State, readonly [outline: string, mark: string]>> 
 	passing: [circle, "M5.1 8.2l2 2 3.8-4.2"],
 	maintenance: ["M1 4q0-3 3-3h8q3 0 3 3v8q0 3-3 3H4q-3 0-3-3z", "M6.2 5.4v5.2m3.6-5.2v5.2"],
 	starting: [circle, "M8 4.6V8l2.3 1.5"],
+	ejected: [circle, "M5.3 8.2L8 5.2l2.7 3zM5.3 10.8h5.4"],
+	unknown: [circle, "M6.2 6.3C6.4 4 10 4.2 9.8 6.4 9.7 7.6 8 7.6 8 9M8 11.4v.1"],
 	none: [circle, "M5.4 8h5.2"],
 };
 
 /**
  * The icon for a state. With `isSilent`, screen readers skip it, because the text next to it already gives the state.
  */
-export function StateIcon({ state, isSilent }: { readonly state: State; readonly isSilent?: boolean }) {
+export function StateIcon({ state: given, isSilent }: { readonly state: State; readonly isSilent?: boolean }) {
+	// Nothing is known to be healthy without the agent or a leader.
+	const state = given === "passing" && staleness.value !== undefined ? "unknown" : given;
 	const [outline, mark] = shapes[state];
 	return (
 		<svg class={`state ${state}`} viewBox="0 0 16 16" role="img" aria-label={stateLabels[state]} aria-hidden={isSilent}>
@@ -62,7 +70,7 @@ export function StateText({ state, text = stateLabels[state] }: StateProps) {
 /** Shows why something is failing, with the cause first. The tooltip shows the original text. */
 export function Reason({ state, text = "" }: StateProps) {
 	if (text === "") return null;
-	const { code, lead, rest } = parseCause(text);
+	const { code, lead, rest } = parseCause(withDrainTime(text));
 	return (
 		<span class="why" title={text}>
 			{code !== "" && <code class={`code ${state}`}>{code}</code>} <b>{lead}</b> {rest}

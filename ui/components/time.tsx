@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { drainReasonPrefix } from "../../lib/api/index.ts";
 
 const minuteMs = 60_000;
 
@@ -29,6 +30,16 @@ export function formatTime(moment: Moment): string {
 
 export function formatExactTime(moment: Moment): string {
 	return exactFormat.format(new Date(moment));
+}
+
+const drainPattern = new RegExp(`${drainReasonPrefix}(\\d[\\d:.T-]+Z)`);
+
+/** Replaces the deadline that a drain has as its reason: `Draining until 14:28`, and later `Drained at 14:28`. */
+export function withDrainTime(text: string): string {
+	return text.replace(drainPattern, (_, time: string) => {
+		const isOver = Date.parse(time) <= Math.max(now.value, Date.now());
+		return `${isOver ? "Drained at" : "Draining until"} ${formatTime(time)}`;
+	});
 }
 
 /** Formats how long ago something happened: `4 min`, `2 h`. */

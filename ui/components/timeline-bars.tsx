@@ -1,14 +1,15 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { Timeline, TimelineEntry } from "../../lib/api/index.ts";
-import { interruption } from "../api/live.ts";
+import { interruption, staleness } from "../api/live.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
 import { type State, stateOfCheck } from "../health.ts";
 import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
+import { capitalize } from "../words.ts";
 import { type Check, worstReason } from "./checks.tsx";
 import { Segments } from "./choices.tsx";
 import { Reason, stateLabels } from "./state.tsx";
-import { formatAge, formatTime, now } from "./time.tsx";
+import { formatAge, formatTime, now, withDrainTime } from "./time.tsx";
 
 // Draws the health history of an instance or check as a row of bars, each of which covers a few minutes. The page calls
 // `useTimelineHistory` once to load the changes, and all components in this file share the result.
@@ -33,12 +34,18 @@ const changesMax = 1000;
 const minuteMs = 60_000;
 
 /**
- * Loads the changes of a service or node once for all the bars on its page. Pass the checks that the page shows, so
- * that the changes are reread when the status of one of them changes.
+ * Loads the changes of a service or node once for all the bars on its page. Pass the checks and the instances that the
+ * page shows, so that the changes are reread when a status changes, or an instance is registered again.
  */
-export function useTimelineHistory(kind: "service" | "node", name: string, checks: Checks): void {
+export function useTimelineHistory(
+	kind: "service" | "node",
+	name: string,
+	checks: Checks,
+	instances: readonly { readonly CreateIndex: number }[],
+): void {
 	const { minutes } = chosenRange();
 	const statuses = checks.map((check) => `${check.CheckID} ${stateOfCheck(check)}`).join("\n");
+	const registrations = instances.map(({ CreateIndex }) => CreateIndex).join();
 
 	useEffect(() => {
 		const controller = new AbortController();
@@ -51,7 +58,7 @@ export function useTimelineHistory(kind: "service" | "node", name: string, check
 			() => {},
 		);
 		return () => controller.abort();
-	}, [kind, name, minutes, statuses]);
+	}, [kind, name, minutes, statuses, registrations, interruption.value === undefined]);
 
 	// Clear the history when the user leaves the page, so that the next page does not draw it.
 	useEffect(
@@ -79,18 +86,29 @@ export function loadedChanges(): readonly TimelineEntry[] {
 	return loadedHistory.value?.entries ?? [];
 }
 
-/**
- * Returns the states of some checks over time, oldest first. `isRelevant` selects the changes that belong to these
- * checks.
- */
-export function spansForChecks(checks: Checks, isRelevant: (entry: TimelineEntry) => boolean): readonly Span[] {
+/** Returns the states of some checks over time, oldest first. */
+function spansForChecks(checks: Checks, entries: readonly TimelineEntry[]): readonly Span[] {
 	const history = loadedHistory.value;
 	if (history === undefined) return [];
 	const { fromMs, toMs } = timeRange(history);
-	return buildSpans(checks, history.entries.filter(isRelevant), {
-		fromMs: Math.max(fromMs, history.knownFromMs),
-		toMs,
-	});
+	return buildSpans(checks, entries, { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
+}
+
+export function spansOfInstance(node: string, id: string, checks: Checks): readonly Span[] {
+	// The checks of the node have no service ID, and affect every instance.
+	const isRelevant = ({ Kind, Node, ServiceID = id }: TimelineEntry) =>
+		Kind !== "node" && Node === node && ServiceID === id;
+	return spansForChecks(checks, loadedChanges().filter(isRelevant));
+}
+
+/** Returns the states of one of a node's own checks. The page has read only the changes of that node. */
+export function spansOfNodeCheck(check: Checks[number]): readonly Span[] {
+	const entries = loadedChanges().filter(({ Kind, CheckID }) => Kind === "node" || CheckID === check.CheckID);
+	const withOnlyThis = (entry: TimelineEntry) => {
+		const status = entry.Checks?.[check.CheckID];
+		return { ...entry, Checks: status === undefined ? {} : { [check.CheckID]: status } };
+	};
+	return spansForChecks([check], entries.map(withOnlyThis));
 }
 
 const cellCount = 30;
@@ -121,19 +139,32 @@ interface CurrentStateProps {
 	readonly state: State;
 	readonly checks: readonly Check[];
 	readonly spans: readonly Span[];
+	/** Why a balancer has ejected the instance. */
+	readonly ejection?: string | undefined;
 }
 
-const problemNouns = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
+const problemNouns = {
+	critical: "a failure",
+	warning: "a warning",
+	maintenance: "maintenance",
+	absent: "a gap",
+} as const;
+const spanLabels = { ...stateLabels, absent: "Not registered" };
 
-function isProblem(state: State | undefined): state is keyof typeof problemNouns {
+function isProblem(state: Span["state"]): state is keyof typeof problemNouns {
 	return state !== undefined && Object.hasOwn(problemNouns, state);
 }
 
 /** Shows the current state or its cause, and how long it has lasted: `Healthy for 38 min, after maintenance`. */
-export function CurrentState({ state, checks, spans }: CurrentStateProps) {
+export function CurrentState({ state, checks, spans, ejection = "" }: CurrentStateProps) {
+	if (staleness.value !== undefined) return <>Unknown since {formatTime(staleness.value.answeredAt)}</>;
+	if (state === "ejected") return <Reason state={state} text={capitalize(ejection)} />;
+
 	// Find the last span with a different state. If the history does not end in the current state, it is out of date, and
 	// the duration is unknown.
-	const previous = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
+	// An instance without checks has the bars of its node's checks.
+	const shown = state === "none" ? "passing" : state;
+	const previous = spans.at(-1)?.state === shown ? spans.findLast((span) => span.state !== shown) : undefined;
 	const duration = previous === undefined ? "" : ` for ${formatAge(previous.toMs)}`;
 
 	if (isProblem(state)) {
@@ -145,21 +176,23 @@ export function CurrentState({ state, checks, spans }: CurrentStateProps) {
 		);
 	}
 
-	// Mention the previous state only if it was a problem.
-	const after = isProblem(previous?.state) ? `, after ${problemNouns[previous.state]}` : "";
-	return <>{stateLabels[state] + duration + after}</>;
+	// Mention the previous state only if it was a problem. A start in between does not hide it.
+	const cause =
+		previous && spans.findLast((span) => span.fromMs <= previous.fromMs && span.state !== "starting")?.state;
+	const text = stateLabels[state] + duration + (isProblem(cause) ? `, after ${problemNouns[cause]}` : "");
+	return <span class="why">{text}</span>;
 }
 
 export function Legend() {
 	return (
 		<ul class="legend">
-			<li>Each bar shows the worst state in {chosenRange().minutes / cellCount} minutes.</li>
-			{(["passing", "warning", "critical", "maintenance", "starting", "none"] as const).map((state) => (
+			<li>Each bar shows the worst check in {chosenRange().minutes / cellCount} minutes.</li>
+			{(["passing", "warning", "critical", "maintenance", "starting", "absent", "none"] as const).map((state) => (
 				<li key={state}>
 					<span class="strip">
 						<i class={state} />
 					</span>
-					{state === "none" ? "No data" : state === "maintenance" ? "Maintenance" : stateLabels[state]}
+					{state === "none" ? "No data" : state === "maintenance" ? "Maintenance" : spanLabels[state]}
 				</li>
 			))}
 		</ul>
@@ -172,13 +205,14 @@ export function Legend() {
  * was lost.
  */
 function timeRange({ readAtMs }: History): Range {
-	const toMs = Math.max(readAtMs, interruption.value?.since.getTime() ?? now.value);
+	const toMs = Math.max(readAtMs, interruption.value?.answeredAt.getTime() ?? now.value);
 	return { fromMs: toMs - chosenRange().minutes * minuteMs, toMs };
 }
 
 function describeSpan({ fromMs, toMs, state, reason }: Span, nowMs: number): string {
-	const end = toMs === nowMs ? "now" : formatTime(toMs);
-	return `${stateLabels[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${reason === "" ? "" : `: ${reason}`}`;
+	const end = toMs === nowMs && interruption.value === undefined ? "now" : formatTime(toMs);
+	const cause = reason === "" ? "" : `: ${withDrainTime(reason)}`;
+	return `${spanLabels[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${cause}`;
 }
 
 /** The time labels above the bars. */

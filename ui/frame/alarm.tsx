@@ -20,7 +20,7 @@ export function Alarm() {
 	const names = listNames(lostServers.value.map(({ name }) => name));
 	const serversText = second === undefined ? `Server ${names} is lost` : `Servers ${names} are lost`;
 	return (
-		<div class="alarm critical" role="status">
+		<div class="alarm critical current" role="status">
 			<StateIcon state="critical" isSilent />
 			<span>
 				<b>{usesHeadline ? headline.value.text : serversText}.</b>{" "}

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { staleness } from "../api/live.ts";
 import { isOutdated } from "../api/version-check.ts";
 import { Icon, Logo } from "../components/icon.tsx";
 import { linkTo } from "../router.ts";
@@ -15,7 +16,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }) {
 	};
 
 	return (
-		<div class="app">
+		<div class={staleness.value === undefined ? "app" : "app stale"}>
 			<header class="side">
 				<a class="skip button" href={location.href} onClick={skipToContent}>
 					Skip to content

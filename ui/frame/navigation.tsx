@@ -78,7 +78,7 @@ function AgentStatus() {
 	const liveLabel = settings.node === "" ? "Live" : `Live from ${settings.node}`;
 
 	return (
-		<div class="agent">
+		<div class="agent current">
 			<StateIcon state={failure === undefined ? "passing" : "critical"} isSilent />
 			<p role="status">
 				<b>{failure === undefined ? liveLabel : failure.status === 0 ? "Not connected" : "Not live"}</b>

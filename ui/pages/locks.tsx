@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { SessionLocks } from "../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
-import { readLocks, releaseLock, restoreLock } from "../api/locks.ts";
+import { type Lock, type Locks, readLocks, releaseLock, restoreLock } from "../api/locks.ts";
 import { denialFor } from "../api/permissions.ts";
 import { isAnonymous } from "../api/token.ts";
 import { confirmAction } from "../components/action.tsx";
@@ -30,21 +30,14 @@ export function LocksPage() {
 			<Title text="Locks" about="A lock is held until it is released or its session ends.">
 				<SearchField label="Filter by key, session or node" />
 			</Title>
-			<Loaded live={live}>{(sessions) => <Sessions sessions={sessions} isPartial={live.isPartial} />}</Loaded>
+			<Loaded live={live}>{(value) => <Sessions {...value} isPartial={live.isPartial} />}</Loaded>
 		</>
 	);
 }
 
 /** Shows the locks that match the filter, followed by the matching sessions that hold no lock. */
-function Sessions({
-	sessions,
-	isPartial,
-}: {
-	readonly sessions: readonly SessionLocks[];
-	readonly isPartial: boolean;
-}) {
-	const locks = sessions
-		.flatMap((session) => session.Keys.map((name) => ({ name, session })))
+function Sessions({ sessions, locks: all, isPartial }: Locks & { readonly isPartial: boolean }) {
+	const locks = all
 		.filter(({ name, session }) => matchesFilter(name, session.Name, session.Node, session.ID))
 		.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 	const idle = sessions.filter(
@@ -56,7 +49,7 @@ function Sessions({
 
 	return (
 		<>
-			{locks.length > 0 && <Locks locks={locks} />}
+			{locks.length > 0 && <LockTable locks={locks} />}
 			{locks.length === 0 && !isFiltered && !isPartial && !isAnonymous() && (
 				<p class="empty">
 					No locks are held. This command holds one while a program runs: <Command text={exampleCommand} />
@@ -67,20 +60,20 @@ function Sessions({
 	);
 }
 
-interface Lock {
-	readonly name: string;
-	readonly session: SessionLocks;
-}
-
 const lockKey = ({ name, session }: Lock) => `${session.ID} ${name}`;
 
-const timeColumns: readonly Column<Pick<Lock, "session">>[] = [
-	{ label: "Expires", width: 132, class: "quiet", cell: ({ session }) => describeExpiry(session) },
-	{ label: "Since", width: 80, class: "beside end", cell: ({ session }) => <Time at={session.CreatedAt} isAge /> },
-];
+const expiryColumn: Column<Pick<Lock, "session">> = {
+	label: "Expires",
+	width: 132,
+	class: "quiet",
+	cell: ({ session }) => describeExpiry(session),
+};
+const sinceColumn = { label: "Since", width: 80, class: "beside end" };
+
+const rolePrefixes = { holder: "", waiter: "Waiting: ", unknown: "Holding or waiting: " };
 
 /** The table of locks. Expanding a row shows who is waiting for the lock. */
-function Locks({ locks }: { readonly locks: readonly Lock[] }) {
+function LockTable({ locks }: { readonly locks: readonly Lock[] }) {
 	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= expandedMax ? locks.map(lockKey) : []));
 	return (
 		<Table<Lock>
@@ -92,9 +85,20 @@ function Locks({ locks }: { readonly locks: readonly Lock[] }) {
 			details={(lock) => <LockDetails {...lock} />}
 			columns={[
 				{ label: "Key", width: "30%", cell: ({ name }) => <Name icon="locks" text={name} /> },
-				{ label: "Held by", class: "below", cell: ({ session }) => <Holder session={session} /> },
-				...timeColumns,
-				{ label: "Actions", head: "", width: 104, class: "after end", cell: (lock) => <ReleaseButton {...lock} /> },
+				{
+					label: "Held by",
+					class: "below",
+					cell: ({ session, role }) => <Holder session={session} prefix={rolePrefixes[role]} />,
+				},
+				expiryColumn,
+				{ ...sinceColumn, cell: ({ since }) => <Time at={since} isAge /> },
+				{
+					label: "Actions",
+					head: "",
+					width: 104,
+					class: "after end",
+					cell: (lock) => lock.role !== "waiter" && <ReleaseButton {...lock} />,
+				},
 			]}
 		/>
 	);
@@ -131,9 +135,16 @@ function LockDetails({ name, session }: Lock) {
 	);
 }
 
-function Holder({ session: { Name: name, ID: id, Node: node } }: { readonly session: SessionLocks }) {
+function Holder({
+	session: { Name: name, ID: id, Node: node },
+	prefix,
+}: {
+	readonly session: SessionLocks;
+	readonly prefix?: string;
+}) {
 	return (
 		<span class="why" title={`${name} ${id}`}>
+			{prefix}
 			<b>{name || `Session ${id.slice(0, 8)}`}</b> on <a href={linkTo("nodes", node)}>{node}</a>
 		</span>
 	);
@@ -162,7 +173,8 @@ function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[]
 				rowKey={({ session }) => session.ID}
 				columns={[
 					{ label: "Session", cell: ({ session }) => <Holder session={session} /> },
-					...timeColumns,
+					expiryColumn,
+					{ ...sinceColumn, cell: ({ session }) => <Time at={session.CreatedAt} isAge /> },
 					{
 						label: "Actions",
 						head: "",

@@ -1,5 +1,5 @@
 import type { BriefNodeSummary, HealthState } from "../../../lib/api/index.ts";
-import type { CheckRecord, NodeInfoRecord } from "../../state/index.ts";
+import { type CheckRecord, isStarting, type NodeInfoRecord } from "../../state/index.ts";
 import { changedAtField, failureReason, nodeState } from "./health.ts";
 
 /** Summarizes a node for disco's web UI. */
@@ -21,7 +21,7 @@ export function summarizeNode(
 	});
 }
 
-/** Counts the instances that are down because of their own checks or those of the node. */
+/** Counts the instances that are down because of their own checks or those of the node, and not just starting. */
 function countCriticalServices(
 	services: NodeInfoRecord["services"],
 	checks: readonly CheckRecord[],
@@ -29,7 +29,7 @@ function countCriticalServices(
 ): number {
 	const failingByService = new Map<string, CheckRecord[]>();
 	for (const check of checks) {
-		if (check.serviceId === "" || check.status === "passing") continue;
+		if (check.serviceId === "" || check.status === "passing" || isStarting(check)) continue;
 		const serviceChecks = failingByService.get(check.serviceId);
 		if (serviceChecks === undefined) failingByService.set(check.serviceId, [check]);
 		else serviceChecks.push(check);

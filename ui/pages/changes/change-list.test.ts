@@ -31,3 +31,23 @@ test("instances that fail in the same minute are one group", () => {
 		[59],
 	]);
 });
+
+const failure = (id: number, ServiceID: string, cause: string) =>
+	entry(id, {
+		...{ Kind: "check", ServiceName: "web", ServiceID, Before: "passing", After: "critical" },
+		Output: `HTTP GET http://${ServiceID}/: ${cause}`,
+	});
+const recovery = (id: number, ServiceID: string) =>
+	entry(id, { Kind: "check", ServiceName: "web", ServiceID, Before: "critical", After: "passing" });
+
+test.each([
+	["different causes", [failure(3, "a", "500"), failure(2, "b", "503"), failure(1, "c", "500")], [[3, 1], [2]]],
+	[
+		"repeated failures",
+		[recovery(4, "a"), failure(3, "a", "500"), recovery(2, "a"), failure(1, "a", "500")],
+		[[4], [3], [2], [1]],
+	],
+	["a recovery in between", [failure(3, "a", "500"), recovery(2, "b"), failure(1, "b", "500")], [[3], [2], [1]]],
+])("a group does not hide %s", (_, changes, expected) => {
+	expect(groupChanges(changes).map((group) => idsOf({ entries: group }))).toEqual(expected);
+});

@@ -1,5 +1,7 @@
 import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../lib/api/index.ts";
+import { extractCause } from "../../../lib/api/verdict/service-rows.ts";
 import { parseDeploymentKey } from "../../../lib/catalog/deployments.ts";
+import { isLoss } from "../../situation.ts";
 
 /** The changes that the page has read, newest first. */
 export interface ChangeList {
@@ -69,16 +71,30 @@ export function isRoutine({ Kind: kind, CheckID: id = "", Before: before, After:
 	);
 }
 
-/** Groups similar changes that happened to several instances or nodes in the same minute. */
+/**
+ * Groups the same change to several instances or nodes, if it happened in the same minute and for the same cause. Each
+ * object's changes stay in separate rows, and in their order.
+ */
 export function groupChanges(entries: readonly TimelineEntry[]): readonly Group[] {
-	const groups = new Map<string, [TimelineEntry, ...TimelineEntry[]]>();
+	const groups: [TimelineEntry, ...TimelineEntry[]][] = [];
+	const rowByKey = new Map<string, number>();
+	const lastRowByObject = new Map<string, number>();
+
 	for (const entry of entries) {
 		const key = groupKey(entry);
-		const group = groups.get(key);
-		if (group === undefined) groups.set(key, [entry]);
-		else group.push(entry);
+		const object = `${entry.Node}\t${entry.ServiceID}`;
+		const row = rowByKey.get(key) ?? -1;
+
+		if (row > (lastRowByObject.get(object) ?? -1)) groups[row]?.push(entry);
+		else rowByKey.set(key, groups.push([entry]) - 1);
+		lastRowByObject.set(object, rowByKey.get(key) ?? -1);
 	}
-	return [...groups.values()];
+	return groups;
+}
+
+/** Returns why a check is not passing, without the instance's own address. It is empty for other changes. */
+export function causeOf({ After, Output = "" }: TimelineEntry): string {
+	return After === "passing" ? "" : extractCause(Output);
 }
 
 /**
@@ -86,15 +102,7 @@ export function groupChanges(entries: readonly TimelineEntry[]): readonly Group[
  * ID.
  */
 function groupKey(entry: TimelineEntry): string {
-	const {
-		ID: id,
-		Kind: kind,
-		Time: time,
-		ServiceName: service,
-		CheckName: check,
-		Before: before,
-		After: after,
-	} = entry;
+	const { ID: id, Kind: kind, Time: time, ServiceName: service, Before: before, After: after } = entry;
 
 	const isGroupable = kind === "check" || kind === "service" || kind === "node";
 	// An entry with `Changes` already summarizes several changes.
@@ -102,6 +110,9 @@ function groupKey(entry: TimelineEntry): string {
 
 	// Checks must have the same old and new status. Instances and nodes only need to be all added, all removed or all
 	// updated.
-	const change = kind === "check" ? [before, after, entry.Starting] : [before === undefined, after === undefined];
-	return JSON.stringify([kind, Math.floor(Date.parse(time) / minuteMs), service ?? check, ...change]);
+	const change =
+		kind === "check"
+			? [entry.CheckName, before, after, entry.Starting, causeOf(entry)]
+			: [before === undefined, after === undefined, entry.Author, isLoss(entry) && entry.Node];
+	return JSON.stringify([kind, Math.floor(Date.parse(time) / minuteMs), service, entry.Note, ...change]);
 }

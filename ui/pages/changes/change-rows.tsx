@@ -17,7 +17,7 @@ import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
 import { listNames, pluralize } from "../../words.ts";
 import { linkToKey } from "../keys/link.ts";
-import { deployedProject, type Group, groupChanges } from "./change-list.ts";
+import { causeOf, deployedProject, type Group, groupChanges } from "./change-list.ts";
 import { describeChange } from "./change-words.ts";
 import { IncidentDetails, IncidentRoute, IncidentSummary, parseIncident } from "./incident.tsx";
 
@@ -49,10 +49,10 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 			rows={rows}
 			rowKey={([{ ID: id }]) => id}
 			open={revealed}
-			details={([entry]) =>
-				!fitsValuesInline(entry) && (
+			details={(group) =>
+				!fitsValuesInline(group[0]) && (
 					<div class="check">
-						<Details entry={entry} />
+						<Details group={group} />
 					</div>
 				)
 			}
@@ -122,7 +122,13 @@ function detailText({ Note = "", Output = "", After }: TimelineEntry): string {
 	return Note || (After === undefined || After === "passing" ? "" : Output);
 }
 
-function Details({ entry }: { readonly entry: TimelineEntry }) {
+function objectName({ ServiceID: ID, Node = "" }: TimelineEntry): string {
+	return ID === undefined ? Node : shortInstanceName({ ID, Node });
+}
+
+function Details({ group }: { readonly group: Group }) {
+	const [entry] = group;
+	if (group.length > 1) return <pre>{group.map((each) => `${objectName(each)}: ${detailText(each)}`).join("\n")}</pre>;
 	if (hasValues(entry)) return <ValueDiff entry={entry} />;
 
 	const incident = parseIncident(entry);
@@ -157,7 +163,7 @@ function Subject({ group }: { readonly group: Group }) {
 		);
 	}
 
-	const names = new Set(group.map(({ ServiceID = "", Node = "" }) => shortInstanceName({ ID: ServiceID, Node })));
+	const names = new Set(group.map(objectName));
 	const [first = ""] = names;
 	const href = linkTo("services", service);
 	// The instance's name alone is enough if it contains the name of the service.
@@ -198,7 +204,8 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 					{after !== undefined && <ins>{after || "empty"}</ins>}
 				</>
 			)}
-			{state !== "passing" && <Reason state={state} text={output ?? ""} />} {attribution}
+			{state !== "passing" && <Reason state={state} text={group.length > 1 ? causeOf(entry) : (output ?? "")} />}{" "}
+			{attribution}
 		</span>
 	);
 }

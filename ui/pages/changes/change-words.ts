@@ -2,7 +2,7 @@ import { isMaintenanceCheck, type TimelineEntry } from "../../../lib/api/index.t
 import { lostServers } from "../../api/situation.ts";
 import { checkName } from "../../components/checks.tsx";
 import { formatTime } from "../../components/time.tsx";
-import { isCausedByLoss } from "../../situation.ts";
+import { isCausedByLoss, isLoss } from "../../situation.ts";
 import { pluralize } from "../../words.ts";
 import type { Group } from "./change-list.ts";
 
@@ -11,7 +11,10 @@ const statusLabels: Readonly<Record<string, string>> = { passing: "Healthy", war
 const statusLabel = (status: TimelineEntry["After"]) => statusLabels[status ?? ""] ?? status;
 
 const isCausedByLostServer = (entry: TimelineEntry) =>
-	lostServers.value.some((server) => isCausedByLoss(server, entry));
+	isLoss(entry) || lostServers.value.some((server) => isCausedByLoss(server, entry));
+
+/** An instance that uses its node's address is recorded with only a port, such as `:80`. */
+const formatLocation = (text: TimelineEntry["After"]) => text?.replace(/^:(?=\d)/, "port ");
 
 /** Describes what happened, without revealing key values: `Healthy → down`, `Maintenance started`, `Created`. */
 export function describeChange(group: Group): string {
@@ -61,7 +64,8 @@ export function describeChange(group: Group): string {
 			if (isRemoved && isCausedByLostServer(entry))
 				return kind === "node" ? "Stopped responding and was removed" : `Lost with ${entry.Node}`;
 			if (isRemoved) return kind === "node" ? "Left the catalog" : "Deregistered";
-			if (!isNew) return group.length === 1 ? `${before} → ${after}` : "Registration updated";
-			return group.length === 1 ? `Registered at ${after}` : "Registered";
+			if (!isNew)
+				return group.length === 1 ? `${formatLocation(before)} → ${formatLocation(after)}` : "Registration updated";
+			return group.length === 1 && after ? `Registered at ${formatLocation(after)}` : "Registered";
 	}
 }

@@ -1,13 +1,15 @@
 import { useRef } from "preact/hooks";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import { stateOfChecks } from "../../../lib/catalog/instance-state.ts";
 import { type BriefNode, useFullChecks, useNode } from "../../api/catalog.ts";
+import { staleness } from "../../api/live.ts";
 import { describeVersion, isServer, useMembers } from "../../api/members.ts";
-import { lostServers } from "../../api/situation.ts";
-import { type Check, checkName, Outputs, worstFirst, worstReason } from "../../components/checks.tsx";
+import { ejectionOf, instanceState, lostServers } from "../../api/situation.ts";
+import { type Check, checkName, Outputs, worstFirst } from "../../components/checks.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { NodeActions } from "../../components/node-actions.tsx";
 import { Loaded, Section, Title } from "../../components/page.tsx";
-import { Badge, Reason, stateLabels } from "../../components/state.tsx";
+import { Badge } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { JsonButton } from "../../components/text-dialog.tsx";
 import { formatTime } from "../../components/time.tsx";
@@ -15,13 +17,14 @@ import {
 	Bars,
 	CurrentState,
 	Legend,
-	spansForChecks,
+	spansOfInstance,
+	spansOfNodeCheck,
 	TimeAxis,
 	TimeChoice,
 	useTimelineHistory,
 } from "../../components/timeline-bars.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
-import { severity, stateOfCheck, stateOfInstance, stateOfNode } from "../../health.ts";
+import { severity, stateOfCheck } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
 import { LostServerCard } from "../cluster/lost-servers.tsx";
@@ -34,42 +37,41 @@ export function NodePage({ name }: { readonly name: string }) {
 	const live = useNode(name).value;
 	const { value: node } = live;
 
-	// Remember the node, so that its last state can be shown if it leaves the catalog. The node is undefined while it is
-	// loading, and null if it does not exist. The spread comes last, so that `removedAt` keeps its first value.
-	const lastSeen = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
-	if (node) lastSeen.current = { node };
-	else if (node === null && lastSeen.current !== undefined)
-		lastSeen.current = { removedAt: new Date(), ...lastSeen.current };
-	const { node: shown, removedAt } = lastSeen.current ?? {};
+	// Remember when the node left. The node is undefined while it is loading, and null if it does not exist.
+	const removedAt = useRef<Date | null | undefined>(undefined);
+	if (node) removedAt.current = null;
+	else if (node === null && removedAt.current === null) removedAt.current = new Date();
 
 	const lostServer = lostServers.value.find((each) => each.name === name);
 	const badge = lostServer ? (
 		<Badge state="critical" text="Lost" />
 	) : (
-		node && <Badge state={stateOfNode(selectChecks(node, ""))} />
+		node && <Badge state={staleness.value === undefined ? stateOfChecks(selectChecks(node, "")) : "unknown"} />
 	);
 
 	return (
 		<>
 			<Title text={name} before={<a href={linkTo("nodes")}>Nodes</a>} badge={badge}>
-				{shown && <JsonButton name={name} value={{ ...shown, Services: undefined, Checks: selectChecks(shown, "") }} />}
-				{shown && <DashboardLink kind="node" Node={{ Name: name, Meta: shown.Meta }} />}
+				{node && <JsonButton name={name} value={{ ...node, Services: undefined, Checks: selectChecks(node, "") }} />}
+				{node && <DashboardLink kind="node" Node={{ Name: name, Meta: node.Meta }} />}
 				{node && <NodeActions node={node} />}
 			</Title>
 			{lostServer && <LostServerCard server={lostServer} />}
 			<Loaded live={live}>
-				{() => (
-					<>
-						{removedAt !== undefined && (
-							<p class="notice">This node left the catalog at {formatTime(removedAt)}. This is its last known state.</p>
-						)}
-						{shown ? (
-							<Details node={shown} />
-						) : (
-							!lostServer && <p class="empty">This node does not exist. It will appear here when it joins.</p>
-						)}
-					</>
-				)}
+				{() =>
+					node ? (
+						<Details node={node} />
+					) : (
+						!lostServer && (
+							<p class="empty">
+								{removedAt.current
+									? `This node left the catalog at ${formatTime(removedAt.current)}.`
+									: "This node does not exist."}{" "}
+								It will appear here when it joins.
+							</p>
+						)
+					)
+				}
 			</Loaded>
 		</>
 	);
@@ -77,7 +79,7 @@ export function NodePage({ name }: { readonly name: string }) {
 
 function Details({ node }: { readonly node: BriefNode }) {
 	const { Node: name } = node;
-	useTimelineHistory("node", name, node.Checks);
+	useTimelineHistory("node", name, node.Checks, node.Services);
 	const checks = worstFirst(useFullChecks(name, "", selectChecks(node, "")));
 	const member = useMembers(name)?.get(name);
 	// Hide `consul-version`, because disco's agents set it to the Consul API version that they implement, which could be
@@ -96,11 +98,7 @@ function Details({ node }: { readonly node: BriefNode }) {
 				}}
 			/>
 			<Section title="Checks" actions={<TimeChoice />}>
-				{checks.length === 0 ? (
-					<p class="empty">This node has no checks of its own.</p>
-				) : (
-					<Checks node={name} checks={checks} />
-				)}
+				{checks.length === 0 ? <p class="empty">This node has no checks of its own.</p> : <Checks checks={checks} />}
 			</Section>
 			<Section title="Instances">
 				<Instances node={node} />
@@ -115,10 +113,7 @@ function Details({ node }: { readonly node: BriefNode }) {
 
 const historyColumn = { label: "History", head: <TimeAxis />, width: 253, class: "beside" };
 
-function Checks({ node, checks }: { readonly node: string; readonly checks: readonly Check[] }) {
-	const checkSpans = (check: Check) =>
-		spansForChecks([check], ({ Node, CheckID }) => Node === node && CheckID === check.CheckID);
-
+function Checks({ checks }: { readonly checks: readonly Check[] }) {
 	return (
 		<Table
 			label="Checks"
@@ -133,11 +128,13 @@ function Checks({ node, checks }: { readonly node: string; readonly checks: read
 			)}
 			columns={[
 				{ label: "Check", width: 340, cell: (check) => <Name text={checkName(check)} state={stateOfCheck(check)} /> },
-				{ ...historyColumn, cell: (check) => <Bars spans={checkSpans(check)} /> },
+				{ ...historyColumn, cell: (check) => <Bars spans={spansOfNodeCheck(check)} /> },
 				{
 					label: "State",
 					class: "below apart quiet",
-					cell: (check) => <CurrentState state={stateOfCheck(check)} checks={[check]} spans={checkSpans(check)} />,
+					cell: (check) => (
+						<CurrentState state={stateOfCheck(check)} checks={[check]} spans={spansOfNodeCheck(check)} />
+					),
 				},
 			]}
 		>
@@ -151,7 +148,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 	const rows = node.Services.filter(({ Service }) => Service !== serversService)
 		.map((service) => {
 			const checks = selectChecks(node, "", service.ID);
-			return { ...service, checks, state: stateOfInstance(checks) };
+			return { ...service, checks, state: instanceState(name, service.ID, checks) };
 		})
 		.sort((a, b) => severity[a.state] - severity[b.state]);
 	if (rows.length === 0) return <p class="empty">No services run on this node.</p>;
@@ -178,15 +175,19 @@ function Instances({ node }: { readonly node: BriefNode }) {
 				{ label: "Port", width: 60, class: "quiet", cell: ({ Port }) => <code>{Port || ""}</code> },
 				{
 					...historyColumn,
-					// Changes to the node itself have no service ID. The default includes them, because they affect every
-					// instance.
-					cell: ({ ID, checks }) => <Bars spans={spansForChecks(checks, ({ ServiceID = ID }) => ServiceID === ID)} />,
+					cell: ({ ID, checks }) => <Bars spans={spansOfInstance(name, ID, checks)} />,
 				},
 				{
 					label: "State",
 					class: "below apart quiet",
-					cell: ({ state, checks }) =>
-						worstReason(checks) === "" ? stateLabels[state] : <Reason state={state} text={worstReason(checks)} />,
+					cell: ({ ID, state, checks }) => (
+						<CurrentState
+							state={state}
+							checks={checks}
+							spans={spansOfInstance(name, ID, checks)}
+							ejection={ejectionOf(name, ID)}
+						/>
+					),
 				},
 			]}
 		/>

@@ -5,7 +5,7 @@ import { problems, services, verdict } from "../../api/situation.ts";
 import { Section } from "../../components/page.tsx";
 import { Reason, StateText } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
-import { formatAge, formatTime, Time } from "../../components/time.tsx";
+import { formatAge, formatTime, Time, withDrainTime } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import { stateOfProblem } from "../../situation.ts";
@@ -42,6 +42,7 @@ export function Attention() {
 		<Section title="Needs attention">
 			<Table
 				label="Problems, worst first"
+				class="current"
 				rows={mainProblems.slice(0, rowsMax).map(toRow)}
 				rowKey={({ key }) => key}
 				rowName={({ problem }) => `${problem.Code} of ${problem.Subject.Name}`}
@@ -129,7 +130,7 @@ function Details({ problem: { Code, Text, Advice } }: { readonly problem: Proble
 	return (
 		<div class="check">
 			<p>
-				<code>{Code}</code> {capitalize(Text)}
+				<code>{Code}</code> {capitalize(withDrainTime(Text))}
 			</p>
 			{Advice && <pre>{Advice}</pre>}
 		</div>

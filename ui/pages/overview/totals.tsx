@@ -1,5 +1,7 @@
+import { staleness } from "../../api/live.ts";
 import { balancers, rates, routes, services, sumTraffic } from "../../api/situation.ts";
 import { StateIcon } from "../../components/state.tsx";
+import { formatTime } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import { countInState } from "../../situation.ts";
@@ -41,6 +43,7 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 		.map(([state, word]) => ({ state, word, number: countInState(rows, state) }))
 		.filter(({ number }) => number > 0);
 	const healthy = problems.reduce((rest, { number }) => rest - number, rows.length);
+	const stale = staleness.value;
 
 	return (
 		<a href={linkTo(label.toLowerCase())}>
@@ -54,7 +57,8 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 				)}
 			</span>
 			<span class="parts">
-				{problems.length === 0 && (rows.length > 0 ? note : "None found")}
+				{stale !== undefined && <span>As of {formatTime(stale.answeredAt)}</span>}
+				{stale === undefined && problems.length === 0 && (rows.length > 0 ? note : "None found")}
 				{problems.map(({ state, word, number }) => (
 					<span key={state}>
 						<StateIcon state={state} isSilent />

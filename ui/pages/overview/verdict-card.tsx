@@ -1,3 +1,4 @@
+import { staleness } from "../../api/live.ts";
 import { headline, liveServers, liveVerdict, lostServers, routes, services, verdict } from "../../api/situation.ts";
 import { Icon } from "../../components/icon.tsx";
 import { Heading } from "../../components/page.tsx";
@@ -17,26 +18,27 @@ export function VerdictCard() {
 	const hasNoLeader = verdict.value?.Counts["no-leader"] !== undefined;
 
 	return (
-		<div class={`verdict ${state}`}>
+		<div class={`verdict current ${state}`}>
 			<div class="words">
 				<StateIcon state={state} isSilent />
 				<Heading text={text} tab={`${text} · Overview`} />
 				{hasNoLeader ? (
 					<p>Nothing can be changed until the cluster has a leader. See below for the cause and the next steps.</p>
-				) : first !== undefined && verdict.value !== undefined ? (
+				) : first !== undefined && verdict.value !== undefined && staleness.value === undefined ? (
 					<LossSummary first={first} />
 				) : (
 					<p>{explainState(state)}</p>
 				)}
 			</div>
-			{liveServers.value.failure === undefined && <ServerTiles />}
+			{liveServers.value.failure === undefined && staleness.value === undefined && <ServerTiles />}
 		</div>
 	);
 }
 
 function explainState(state: State): string {
-	if (verdict.value === undefined) return `Failed to read the status: ${liveVerdict.value.failure?.message}`;
-	if (state === "none") return "No problems were found, but the agent could not read everything.";
+	if (verdict.value === undefined)
+		return `Failed to read the status: ${(staleness.value ?? liveVerdict.value.failure)?.message}`;
+	if (state === "none") return "The agent could not read everything, so problems may be missing.";
 
 	const toleranceSentence = describeTolerance(liveServers.value.value?.FailureTolerance);
 	if (state !== "passing") return `The causes are listed below, worst first. ${toleranceSentence}`;

@@ -1,10 +1,18 @@
-import type { ComponentChildren } from "preact";
-import type { RouteInstanceReport } from "../../../lib/api/index.ts";
+import { type ComponentChildren, Fragment } from "preact";
+import { isDrainReason, type RouteInstanceReport } from "../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import { stateOfInstance } from "../../../lib/catalog/instance-state.ts";
 import { certificateText, describeRequestPaths, type MergedRoute } from "../../../lib/routes/merge.ts";
+import { type BriefCheck, type BriefEntry, instanceKey } from "../../api/catalog.ts";
+import { useRead } from "../../api/live.ts";
+import { fetchJson } from "../../api/request.ts";
+import { instanceState, services } from "../../api/situation.ts";
 import { parseCause } from "../../cause.ts";
+import { worstReason } from "../../components/checks.tsx";
 import { Icon, type IconName } from "../../components/icon.tsx";
-import { StateIcon } from "../../components/state.tsx";
+import { StateIcon, stateLabels } from "../../components/state.tsx";
+import { withDrainTime } from "../../components/time.tsx";
+import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import { routeStates } from "../../situation.ts";
 import { capitalize, pluralize } from "../../words.ts";
@@ -34,16 +42,20 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 	const shown = hidden.splice(-instancesMax);
 	const height = Math.max(0, shown.length * (targetPx + gapPx) - gapPx);
 
-	// Use the reason only if exactly one instance is failing, because otherwise it is unknown which one it belongs to.
-	const hasOneFailure = Instances.filter(({ State }) => State === "critical").length === 1;
-	const { code, lead } = parseCause(hasOneFailure ? reason : "");
-	const failure = `${code} ${lead.replace(/[:,]$/, "")}`.trim() || "Check fails";
+	const findChecks = useChecks(route);
 	const validity = certificateText(route, Date.now());
+
+	// A balancer reports a check without a result as failing.
+	const starting = Instances.filter((each) => stateOfInstance(findChecks(each)) === "starting");
+	const asStarting = (text: string, instance: RouteInstanceReport) => {
+		const name = shortInstanceName(instance);
+		return text.replace(`${name}: ${instance.Problem}`, () => `${name}: its check has no result yet`);
+	};
 
 	// The rows and the diagram have room only for the start of a cause, so the full texts are listed below them.
 	const fullTexts = [
-		...Problems,
-		...(reason === "" ? [] : [reason]),
+		...Problems.map((text) => starting.reduce(asStarting, text)),
+		...(reason === "" ? [] : [withDrainTime(reason)]),
 		...(route.Warnings ?? []).map((warning) => `Warning: ${warning}`),
 	];
 
@@ -117,7 +129,7 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 							key={`${instance.Node} ${instance.ID}`}
 							instance={instance}
 							service={Service}
-							failure={failure}
+							checks={findChecks(instance)}
 							isHanging={route.IsHanging === true}
 						/>
 					))}
@@ -126,6 +138,16 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 			{fullTexts.length > 0 && <pre>{fullTexts.join("\n")}</pre>}
 		</div>
 	);
+}
+
+/** Reads the checks of a route's instances, and again whenever the service changes. Returns a function that finds them. */
+function useChecks({ Service: name }: MergedRoute): (instance: RouteInstanceReport) => readonly BriefCheck[] {
+	const path = `v1/health/service/${encodeURIComponent(name)}?brief`;
+	const summary = services.value.find((each) => each.name === name)?.summary;
+	const entries = useRead((signal) => fetchJson<readonly BriefEntry[]>(path, signal), [path, summary])?.value ?? [];
+
+	const checks = new Map(entries.map((entry) => [instanceKey(entry), entry.Checks]));
+	return ({ Node, ID }) => checks.get(`${Node}\t${ID}`) ?? [];
 }
 
 interface StageProps {
@@ -143,7 +165,14 @@ function Stage({ title, icon, name, children }: StageProps) {
 			<div class="stop">
 				<b>
 					<Icon name={icon} />
-					{name}
+					<span>
+						{name.split(/(?<=[^/])(?=\/\w)/).map((part, at) => (
+							<Fragment key={at}>
+								{part}
+								<wbr />
+							</Fragment>
+						))}
+					</span>
 				</b>
 				<dl>{children}</dl>
 			</div>
@@ -163,17 +192,16 @@ function Line({ name, children }: { readonly name: ComponentChildren; readonly c
 interface InstanceRowProps {
 	readonly instance: RouteInstanceReport;
 	readonly service: string;
-	/** The text to show if the instance's check is failing. */
-	readonly failure: string;
+	/** Empty until they have been read. */
+	readonly checks: readonly BriefCheck[];
 	/** Whether the route's visitors give up waiting. */
 	readonly isHanging: boolean;
 }
 
 /** The row for one instance, with its traffic, or with the reason why it receives none. */
-function InstanceRow({ instance, service, failure, isHanging }: InstanceRowProps) {
-	const { ID, Node, Address, State, Problem, Traffic, Ejected } = instance;
-	// A draining instance was taken out of service on purpose, unless the balancer ejected it for failing requests.
-	const state = isServing(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
+function InstanceRow({ instance, service, checks, isHanging }: InstanceRowProps) {
+	const { ID, Node, Address, Problem, Traffic } = instance;
+	const [state, text] = describeInstance(instance, checks);
 	// An instance can pass its checks and still fail its requests.
 	const failsMostRequests =
 		state === "passing" && (isHanging || 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond);
@@ -189,10 +217,23 @@ function InstanceRow({ instance, service, failure, isHanging }: InstanceRowProps
 					<span class="number">{formatRate(Traffic)}</span> <span class="number quiet">{formatErrorRate(Traffic)}</span>
 				</>
 			) : (
-				<span class="ink">
-					{State === "critical" ? failure : Ejected ? "Ejected" : parseCause(Problem).lead || "Draining"}
-				</span>
+				<span class="ink">{text}</span>
 			)}
 		</li>
 	);
+}
+
+/** Returns an instance's state on a route, and why it gets no requests. The balancer's report decides whether it does. */
+function describeInstance(instance: RouteInstanceReport, checks: readonly BriefCheck[]): readonly [State, string] {
+	const state = instanceState(instance.Node, instance.ID, checks);
+	if (state === "unknown") return [state, stateLabels[state]];
+	if (isServing(instance)) return ["passing", ""];
+
+	const reason = worstReason(checks);
+	if (state === "maintenance" && isDrainReason(reason)) return [state, "Draining"];
+	if (state === "maintenance" || state === "starting" || state === "ejected") return [state, stateLabels[state]];
+
+	const { code, lead } = parseCause(instance.State === "critical" ? reason : instance.Problem);
+	const cause = `${code} ${lead.replace(/[:,]$/, "")}`.trim();
+	return instance.State === "draining" ? ["maintenance", cause || "Not in use"] : ["critical", cause || "Check fails"];
 }

@@ -1,8 +1,9 @@
 import type { TimelineEntry } from "../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { type BriefEntry, instanceKey } from "../../api/catalog.ts";
+import { instanceState } from "../../api/situation.ts";
 import { metaPairs } from "../../components/facts.tsx";
-import { type State, stateOfInstance } from "../../health.ts";
+import type { State } from "../../health.ts";
 import { isCausedByLoss, type LostServerInfo } from "../../situation.ts";
 
 export interface InstanceRow {
@@ -27,7 +28,7 @@ export function toInstanceRow(entry: BriefEntry): InstanceRow {
 	const [node, address] = [entry.Node.Node, instanceAddress(entry)];
 	const name = shortInstanceName({ ID: id, Node: node });
 	const texts = [[id, name, address, ...tags, ...metaPairs(meta)].join("\n").toLowerCase()];
-	const state = stateOfInstance(entry.Checks);
+	const state = instanceState(node, id, entry.Checks);
 	return { key: instanceKey(entry), id, name, node, address, state, texts, entry };
 }
 
@@ -39,9 +40,13 @@ export function toInstanceRow(entry: BriefEntry): InstanceRow {
 export function buildLostRows(server: LostServerInfo, changes: readonly TimelineEntry[]): readonly InstanceRow[] {
 	const { name: node } = server;
 	const removed = changes.filter((change) => change.Kind === "service" && isCausedByLoss(server, change));
-	// The previous value of a removed instance begins with its address.
+	// The previous value of a removed instance begins with its address, which is only a port if it used its node's.
+	const host = server.address.replace(/:\d+$/, "");
 	const addressById = new Map(
-		removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]),
+		removed.map(({ ServiceID: id = "", Before: before }) => [
+			id,
+			before?.split(" ", 1)[0]?.replace(/^(?=:)/, host) ?? "",
+		]),
 	);
 
 	return [...(addressById.size > 0 ? addressById : [["", ""] as const])].map(([id, address]) => {

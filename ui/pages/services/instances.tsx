@@ -1,7 +1,11 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
+import type { Tool } from "../../../lib/api/index.ts";
+import { describeFileUses, findFileUses } from "../../../lib/catalog/file-uses.ts";
 import { type BriefEntry, useFullChecks } from "../../api/catalog.ts";
-import { lostServers } from "../../api/situation.ts";
+import { usePolled } from "../../api/consumers.ts";
+import { fetchJson } from "../../api/request.ts";
+import { ejectionOf, lostServers } from "../../api/situation.ts";
 import { Outputs, worstFirst } from "../../components/checks.tsx";
 import { CopyButton } from "../../components/copy.tsx";
 import { applyFilter, currentFilter, FilterBar } from "../../components/filter.tsx";
@@ -16,7 +20,7 @@ import {
 	CurrentState,
 	Legend,
 	loadedChanges,
-	spansForChecks,
+	spansOfInstance,
 	TimeAxis,
 	TimeChoice,
 	useTimelineHistory,
@@ -24,7 +28,7 @@ import {
 import { severity } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import type { Span } from "../../spans.ts";
-import { pluralize } from "../../words.ts";
+import { capitalize, pluralize } from "../../words.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { buildLostRows, type InstanceRow, instanceAddress, toInstanceRow } from "./instance-rows.ts";
 
@@ -42,7 +46,10 @@ interface InstancesProps {
 
 /** Lists the instances of a service, worst first. Expanding a row shows the check output and the actions. */
 export function Instances({ service, instances, opened }: InstancesProps) {
-	const servers = lostServers.value.filter(({ services }) => services.includes(service));
+	// A server's instances can be back before it leaves the list of lost servers.
+	const servers = lostServers.value.filter(
+		({ name, services }) => services.includes(service) && !instances.some(({ Node }) => Node.Node === name),
+	);
 	const all = [...instances.map(toInstanceRow), ...servers.flatMap((server) => buildLostRows(server, loadedChanges()))];
 	const matching = applyFilter(all, currentFilter());
 
@@ -56,7 +63,16 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 		"service",
 		service,
 		instances.flatMap(({ Checks: checks }) => checks),
+		instances.map(({ Service }) => Service),
 	);
+
+	const hasWeights = instances.some((entry) => weightOf(entry) !== 1);
+	const weightColumn = {
+		label: "Weight",
+		width: 64,
+		class: "end",
+		cell: ({ entry }: InstanceRow) => entry && weightOf(entry),
+	};
 
 	useEffect(() => {
 		if (opened === "") return;
@@ -90,7 +106,11 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 					)
 				}
 				columns={[
-					{ label: "Instance", width: "19%", cell: ({ name, state }) => <Name text={name} state={state} /> },
+					{
+						label: "Instance",
+						width: "19%",
+						cell: ({ name, state }) => <Name text={name} state={state} />,
+					},
 					{ label: "Node", width: "10%", cell: ({ node }) => <a href={linkTo("nodes", node)}>{node}</a> },
 					{
 						label: "Address",
@@ -98,6 +118,7 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 						class: "quiet",
 						cell: ({ address }) => <code title={address}>{address}</code>,
 					},
+					...(hasWeights ? [weightColumn] : []),
 					{
 						label: "History",
 						head: <TimeAxis />,
@@ -115,26 +136,21 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 }
 
 /** Returns the history of an instance. For an instance on a lost server, the time since the loss is shown as down. */
-function rowSpans({ entry, node, id, server }: InstanceRow): readonly Span[] {
-	const spans = spansForChecks(
-		entry?.Checks ?? [],
-		// Changes to the node itself have no service ID. They are included, because they affect every instance.
-		(change) => change.Node === node && (change.ServiceID ?? id) === id,
-	);
-	if (server === undefined) return spans;
+function rowSpans({ entry, node, id }: InstanceRow): readonly Span[] {
+	const spans = spansOfInstance(node, id, entry?.Checks ?? []);
+	const last = spans.at(-1);
+	if (entry !== undefined || last === undefined) return spans;
 
-	const loss = {
-		fromMs: server.sinceMs,
-		toMs: spans.at(-1)?.toMs ?? 0,
-		state: "critical",
-		reason: `lost with ${node}`,
-	} as const;
-	return [...spans, loss];
+	// The history may not reach back to the loss.
+	return [...spans.slice(0, -1), { ...last, state: "critical", reason: `lost with ${node}` }];
 }
 
 function InstanceState({ row }: { readonly row: InstanceRow }) {
-	const { state, entry, server } = row;
-	if (server === undefined) return <CurrentState state={state} checks={entry?.Checks ?? []} spans={rowSpans(row)} />;
+	const { state, entry, server, node, id } = row;
+	if (server === undefined)
+		return (
+			<CurrentState state={state} checks={entry?.Checks ?? []} spans={rowSpans(row)} ejection={ejectionOf(node, id)} />
+		);
 	return (
 		<span class="why">
 			<b>Lost with {server.name}</b> {formatAge(server.sinceMs)} ago
@@ -152,7 +168,19 @@ function initiallyOpen(rows: readonly InstanceRow[], opened: string): ReadonlySe
 	return new Set(unhealthy.slice(0, expandedMax).map(({ key }) => key));
 }
 
+/** Returns the weight that applies now, which can differ during a warning. */
+function weightOf({ Service: { Weights }, Checks }: BriefEntry): number {
+	return (Checks.some(({ Status }) => Status === "warning") ? Weights?.Warning : Weights?.Passing) ?? 1;
+}
+
+/** Polls the tools, which announce their files. The list is empty while it cannot be read. */
+function useTools(): readonly Tool[] {
+	const { value = [], failure } = usePolled((signal) => fetchJson<readonly Tool[]>("v1/disco/tools", signal));
+	return failure === undefined ? value : [];
+}
+
 function Details({ entry }: { readonly entry: BriefEntry }) {
+	const tools = useTools();
 	const { Node: node, Service: service } = entry;
 	const checks = worstFirst(useFullChecks(node.Node, service.ID, entry.Checks));
 	const instanceChecks = checks.filter(({ ServiceID: id }) => id !== "");
@@ -162,10 +190,14 @@ function Details({ entry }: { readonly entry: BriefEntry }) {
 	return (
 		<div class="check">
 			<Outputs checks={failing.length > 0 ? failing : instanceChecks} />
+			{describeFileUses(findFileUses(tools, entry)).map((text) => (
+				<p key={text}>{capitalize(text)}.</p>
+			))}
 			<div class="actions">
 				<p>
 					<code>{service.ID}</code> on <a href={linkTo("nodes", node.Node)}>{node.Node}</a> passes{" "}
-					{checks.length - failing.length} of {pluralize(checks.length, "check")}. <code class="narrow">{address}</code>
+					{checks.length - failing.length} of {pluralize(checks.length, "check")}, and has weight {weightOf(entry)}.{" "}
+					<code class="narrow">{address}</code>
 					<CopyButton text={address} label="Copy the address" />
 				</p>
 				<DashboardLink

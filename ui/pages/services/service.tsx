@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import { type BriefEntry, useInstances } from "../../api/catalog.ts";
-import { lostServers, routes, sumTraffic } from "../../api/situation.ts";
+import { instanceState, lostServers, routes, sumTraffic } from "../../api/situation.ts";
 import { CopyButton, copy } from "../../components/copy.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -9,7 +9,7 @@ import { ServiceActions } from "../../components/service-actions.tsx";
 import { Badge } from "../../components/state.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
-import { countStates, describeCounts, stateOfCounts, stateOfInstance } from "../../health.ts";
+import { countStates, describeCounts, stateOfCounts } from "../../health.ts";
 import { currentPage, linkTo } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
@@ -30,14 +30,16 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 	const { value: instances = [] } = live;
 	const hasLostInstances = lostServers.value.some(({ services }) => services.includes(name));
 
-	// Remember the instances, so that their last state can be shown after all of them are deregistered. The spread comes
-	// last, so that `removedAt` keeps its first value.
-	const lastSeen = useRef<{ readonly instances: readonly BriefEntry[]; readonly removedAt?: Date }>({ instances: [] });
-	if (instances.length > 0 || hasLostInstances) lastSeen.current = { instances };
-	else if (live.value !== undefined) lastSeen.current = { removedAt: new Date(), ...lastSeen.current };
-	const { instances: shown, removedAt } = lastSeen.current;
+	// Remember when the last instance left. It is null while there are instances.
+	const removedAt = useRef<Date | null | undefined>(undefined);
+	const isEmpty = instances.length === 0 && !hasLostInstances;
+	if (!isEmpty) removedAt.current = null;
+	else if (removedAt.current === null && live.value !== undefined) removedAt.current = new Date();
 
-	const counts = countStates(instances.map(({ Checks: checks }) => stateOfInstance(checks)));
+	// The figures are the last known ones, which turn grey when they are old.
+	const counts = countStates(
+		instances.map(({ Node, Service, Checks }) => instanceState(Node.Node, Service.ID, Checks, /* isStale */ false)),
+	);
 	const badge =
 		instances.length > 0 ? (
 			<Badge
@@ -51,23 +53,26 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 	return (
 		<>
 			<Title text={name} before={<a href={linkTo("services")}>Services</a>} badge={badge}>
-				{shown.length > 0 && (
-					<DashboardLink kind="service" Service={{ Name: name, Meta: shown[0]?.Service.Meta ?? null }} />
+				{instances.length > 0 && (
+					<DashboardLink kind="service" Service={{ Name: name, Meta: instances[0]?.Service.Meta ?? null }} />
 				)}
 				{instances.length > 0 && <CopyAddresses instances={instances} />}
 				{instances.length > 0 && <ServiceActions name={name} instances={instances} />}
 			</Title>
 			<Loaded live={live}>
 				{() =>
-					shown.length === 0 && !hasLostInstances ? (
-						<p class="empty">This service has no instances. They will appear here once registered.</p>
+					isEmpty ? (
+						<p class="empty">
+							{removedAt.current
+								? `The last instance left at ${formatTime(removedAt.current)}.`
+								: "This service has no instances."}{" "}
+							Instances will appear here once registered.{" "}
+							<a href={`${linkTo("changes")}?service=${encodeURIComponent(name)}`}>See what changed</a>
+						</p>
 					) : (
 						<>
-							{removedAt !== undefined && (
-								<p class="notice">The last instance left at {formatTime(removedAt)}. This is the last known state.</p>
-							)}
-							<ServiceFacts name={name} instances={shown} />
-							<Instances service={name} instances={shown} opened={instance} />
+							<ServiceFacts name={name} instances={instances} />
+							<Instances service={name} instances={instances} opened={instance} />
 						</>
 					)
 				}

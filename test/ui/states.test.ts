@@ -1,0 +1,205 @@
+import type { Page } from "playwright-core";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { createClient } from "../../client/index.ts";
+import type { Announcement, RouteInstanceReport } from "../../lib/api/index.ts";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { expectAccessible, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+
+const host = newHost();
+const client = createClient({ address: `${host}:8500` });
+const Traffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
+
+let agent: DevAgent;
+let ui: UiBrowser;
+
+const row = (page: Page, name: RegExp) => page.getByRole("row", { name });
+
+function register(Name: string, ID: string, fields = {}) {
+	const Check = { CheckID: ID, Name: "http", TTL: "1h", Status: "passing" } as const;
+	return client.agent.registerService({ ID, Name, Port: 8000 + ID.charCodeAt(ID.length - 1), Check, ...fields });
+}
+
+/** Keeps announcing a tool until the test ends. */
+async function announce(fields: Partial<Announcement>): Promise<void> {
+	const tool = { Name: "disco-template", ID: "1", Host: "edge", Version: "", StartedAt: new Date().toISOString() };
+	const send = () => client.consumers.announce({ ...tool, Ready: true, Summary: "", Files: [], ...fields });
+	await send();
+	const timer = setInterval(() => void send(), 10_000);
+	onTestFinished(() => clearInterval(timer));
+}
+
+function announceRoute(
+	Service: string,
+	Cause: "ejected" | "check-failing",
+	odd: Readonly<Record<string, Partial<RouteInstanceReport>>>,
+) {
+	const Instances = Object.entries(odd).map(
+		([ID, fields]): RouteInstanceReport => ({
+			ID,
+			Node: "n1",
+			Address: "",
+			State: "ready",
+			Problem: "",
+			Traffic,
+			...fields,
+		}),
+	);
+	const Problems = Instances.flatMap(({ ID, Problem }) => (Problem === "" ? [] : `${ID}@n1: ${Problem}`));
+	const route = { Address: "http://localhost/demo", Port: 8080, Service, Options: [], Traffic, Ready: 1 };
+	return announce({ Routes: [{ ...route, State: "degraded", Cause, Total: Instances.length, Problems, Instances }] });
+}
+
+beforeAll(async () => {
+	agent = await startDevAgent(discoWords, host, ["-node=n1"]);
+	ui = await openBrowser(host);
+});
+
+afterAll(async () => {
+	client.close();
+	await ui?.close();
+	await agent?.stop();
+});
+
+it("shows an ejected instance on every page, and links to the balancer's port", async () => {
+	for (const id of ["api-1", "api-2"]) await register("api", id);
+	const ejected = { State: "draining", Ejected: true, Problem: "ejected: it failed 9 of 10 requests" } as const;
+	await announceRoute("api", "ejected", { "api-1": {}, "api-2": ejected });
+
+	const page = await ui.open("dc1/routes");
+	expect(await page.getByRole("link", { name: "http://localhost/demo" }).getAttribute("href")).toBe(
+		"http://localhost:8080/demo",
+	);
+	await page.getByRole("link", { name: "api", exact: true }).click();
+	await page.getByText("1 of 2 ejected").waitFor();
+	await row(page, /Ejected api-2.*Ejected: it failed 9 of 10 requests/).waitFor();
+	await expectAccessible(page);
+	await savePicture(page, "ejected");
+
+	await ui.open("dc1/services");
+	await row(page, /api 1 of 2 ejected/).waitFor();
+	await ui.open("dc1/nodes/n1");
+	await row(page, /Ejected api-2/).waitFor();
+	await ui.leave();
+});
+
+it("shows an instance as starting on every page, until it fails without output", async () => {
+	for (const id of ["shop-1", "shop-3", "shop-4"]) await register("shop", id);
+	await register("shop", "shop-2", { Check: { CheckID: "shop-2", TTL: "1h" } });
+	await client.agent.serviceMaintenance("shop-3", true, { reason: "new disk" });
+	await client.agent.serviceMaintenance("shop-4", true, { reason: "draining until 2020-05-03T12:00:00.000Z" });
+	const failing = { State: "critical", Problem: 'its check "http" is failing' } as const;
+	const draining = { State: "draining" } as const;
+	await announceRoute("shop", "check-failing", {
+		"shop-1": {},
+		"shop-2": failing,
+		"shop-3": draining,
+		"shop-4": draining,
+	});
+
+	const page = await ui.open("dc1/routes");
+	await page.getByRole("button", { name: "Details of http://localhost/demo" }).click();
+	for (const hasText of [/shop-2.* Starting/, /shop-3.* In maintenance/, /shop-4.* Draining/])
+		await page.getByRole("listitem").filter({ hasText }).waitFor();
+	expect(await page.getByRole("main").innerText()).not.toContain("is failing");
+	await savePicture(page, "starting route");
+
+	await ui.open("");
+	await page.getByRole("heading", { level: 1, name: /^A service is starting/ }).waitFor();
+	await ui.open("dc1/nodes");
+	expect(await row(page, /n1/).innerText()).not.toContain("down");
+
+	await ui.open("dc1/services/shop");
+	await page.getByText("1 of 4 starting").waitFor();
+	await row(page, /shop-4.*Drained at 3 May 2020/).waitFor();
+	await client.agent.updateCheck("shop-2", { status: "critical", output: "" });
+	await row(page, /Down shop-2/).waitFor();
+	await ui.leave();
+});
+
+it("lists every failure with its own cause", async () => {
+	const set = (id: string, output = "") =>
+		client.agent.updateCheck(id, { status: output ? "critical" : "passing", output });
+	for (const id of ["job-1", "job-2", "job-3"]) await register("job", id);
+	for (const cause of ["no disk", "no memory", "no disk"]) {
+		await set("job-1", cause);
+		await set("job-1");
+	}
+	await set("job-2", "no queue");
+	await set("job-3", "no database");
+
+	const page = await ui.open("dc1/changes?service=job&kind=check");
+	await row(page, /job-3.*no database/).waitFor();
+	const rows = await row(page, /job-/).allInnerTexts();
+	expect(rows.map((text) => /no \w+|→ healthy/.exec(text)?.[0])).toEqual([
+		...["no database", "no queue"],
+		...["→ healthy", "no disk", "→ healthy", "no memory", "→ healthy", "no disk"],
+	]);
+	await ui.leave();
+});
+
+it("removes the row of the last instance, and shows the gap when it returns", async () => {
+	await register("cron", "cron-1", { Check: undefined });
+	const page = await ui.open("dc1/services/cron");
+	await row(page, /cron-1/).waitFor();
+
+	await client.agent.deregisterService("cron-1");
+	await page.getByText("The last instance left at").waitFor();
+	expect(await row(page, /cron-1/).count()).toBe(0);
+
+	await register("cron", "cron-1", { Check: undefined });
+	await row(page, /cron-1.*Healthy from.*Not registered from.*after a gap/).waitFor();
+	await savePicture(page, "gap");
+	await ui.leave();
+});
+
+it("shows each instance's weight, and which files use it", async () => {
+	await register("web", "web-1", { Tags: ["blue"], Weights: { Passing: 5, Warning: 1 } });
+	await register("web", "web-2");
+	const file = {
+		Name: "",
+		Destination: "/etc/haproxy.cfg",
+		WaitsFor: [],
+		ChangedAt: "",
+		Cause: "",
+		Error: "",
+		Diff: "",
+	};
+	const Uses = [{ Kind: "service", Name: "web", Tag: "blue" }] as const;
+	await announce({ Files: [{ ...file, State: "rendered", Uses, LeftOut: [] }] });
+
+	const page = await ui.open("dc1/services/web");
+	await row(page, /web-1.*:\d+ 5 /).waitFor();
+	for (const id of ["web-1", "web-2"]) await page.getByRole("button", { name: `Details of ${id}` }).click();
+	await page.getByText("Used by /etc/haproxy.cfg on edge.").waitFor();
+	await page.getByText("Left out of /etc/haproxy.cfg on edge: it lacks the tag blue.").waitFor();
+	await savePicture(page, "weights and files");
+	await ui.leave();
+});
+
+it("tells the holders of a semaphore from its waiters, and dates a lock by its acquisition", async () => {
+	await using _first = await client.semaphore("jobs", 2);
+	await using second = await client.semaphore("jobs", 2);
+	const waiting = client.semaphore("jobs", 2, { name: "third" });
+
+	const session = await client.session.create({ Name: "old" });
+	const page = await ui.open("dc1/locks");
+	await row(page, /jobs.*Waiting: third/).waitFor();
+	expect(await row(page, /jobs.*Release/).count()).toBe(2);
+
+	await client.kv.put("leader", "", { acquire: session });
+	const { Entries } = (await (await fetch(`http://${host}:8500/v1/disco/timeline?kind=lock&key=leader`)).json()) as {
+		Entries: { Time: string }[];
+	};
+	expect(
+		await row(page, /leader.*old/)
+			.locator("time")
+			.getAttribute("datetime"),
+	).toBe(Entries[0]?.Time);
+	await savePicture(page, "semaphore");
+
+	await second.release();
+	await using _third = await waiting;
+	await row(page, /jobs.*third.*Release/).waitFor();
+	await ui.leave("404");
+});
