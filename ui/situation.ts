@@ -1,6 +1,6 @@
 import type { AutopilotState, BriefServiceSummary, MergedRoute, Problem, TimelineEntry } from "../lib/api/index.ts";
+import type { Ejection } from "../lib/api/instance-state.ts";
 import { unknownCodes } from "../lib/api/problems.ts";
-import type { Ejection } from "../lib/catalog/instance-state.ts";
 import { type Counts, describeCounts, type State, stateOfCounts } from "./health.ts";
 
 // Derives the states of servers, services and routes from the agent's responses. All pages use these states, so that
@@ -79,7 +79,7 @@ export interface ServiceState {
 	readonly summary: BriefServiceSummary | undefined;
 }
 
-export const startingReason = "Starting: a check has no result yet";
+const startingReason = "Starting: a check has no result yet";
 
 /** Returns all services, including those that were lost with a server. */
 export function buildServiceStates(

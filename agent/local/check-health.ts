@@ -1,5 +1,5 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
-import { awaitsFirstResult } from "../../lib/catalog/instance-state.ts";
+import { awaitsFirstResult } from "../../lib/api/instance-state.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";

@@ -1,7 +1,7 @@
 import { computed, type Signal, signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../lib/api/index.ts";
-import { type CheckFacts, listEjections, stateOfInstance } from "../../lib/catalog/instance-state.ts";
+import { type CheckFacts, listEjections, stateOfInstance } from "../../lib/api/instance-state.ts";
 import type { State } from "../health.ts";
 import { buildRouteStates, buildServiceStates, findLostServers } from "../situation.ts";
 import { usePolled } from "./consumers.ts";

@@ -1,5 +1,6 @@
 import { type Client, isHttpStatus, type ReadOptions } from "../../../client/index.ts";
 import type { LostServer, Tool } from "../../../lib/api/index.ts";
+import { type Ejection, listEjections } from "../../../lib/api/instance-state.ts";
 import {
 	buildServiceRows,
 	hasInstanceCounts,
@@ -7,7 +8,6 @@ import {
 	type ServiceCounts,
 	type ServiceRow,
 } from "../../../lib/api/verdict/service-rows.ts";
-import { type Ejection, listEjections } from "../../../lib/catalog/instance-state.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
 import type { CommandIo } from "../../command.ts";

@@ -1,6 +1,6 @@
+import { describeFileUses } from "../../../lib/api/file-uses.ts";
 import type { LostServer } from "../../../lib/api/index.ts";
 import { formatServingCount, type ServiceRow } from "../../../lib/api/verdict/service-rows.ts";
-import { describeFileUses } from "../../../lib/catalog/file-uses.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { clippedLines, oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";

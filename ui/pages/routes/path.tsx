@@ -1,7 +1,7 @@
 import { type ComponentChildren, Fragment } from "preact";
 import { isDrainReason, type RouteInstanceReport } from "../../../lib/api/index.ts";
+import { stateOfInstance } from "../../../lib/api/instance-state.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
-import { stateOfInstance } from "../../../lib/catalog/instance-state.ts";
 import { certificateText, describeRequestPaths, type MergedRoute } from "../../../lib/routes/merge.ts";
 import { type BriefCheck, type BriefEntry, instanceKey } from "../../api/catalog.ts";
 import { useRead } from "../../api/live.ts";

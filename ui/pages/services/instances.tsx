@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
+import { describeFileUses, findFileUses } from "../../../lib/api/file-uses.ts";
 import type { Tool } from "../../../lib/api/index.ts";
-import { describeFileUses, findFileUses } from "../../../lib/catalog/file-uses.ts";
 import { type BriefEntry, useFullChecks } from "../../api/catalog.ts";
 import { usePolled } from "../../api/consumers.ts";
 import { fetchJson } from "../../api/request.ts";

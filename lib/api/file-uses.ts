@@ -1,14 +1,6 @@
-import {
-	leftOutMax,
-	type ServiceEntry,
-	stateOfCheck,
-	type Tool,
-	type ToolFile,
-	type Use,
-	worstOf,
-} from "../api/index.ts";
+import { containerAddressTag } from "../catalog/container-instances.ts";
 import { groupBy } from "../collections/group-by.ts";
-import { containerAddressTag } from "./container-instances.ts";
+import { leftOutMax, type ServiceEntry, stateOfCheck, type Tool, type ToolFile, type Use, worstOf } from "./index.ts";
 
 /** A file of disco-template that reads an instance's service. */
 export interface FileUse {

@@ -1,5 +1,5 @@
-import { type HealthState, type RouteReport, stateOfCheck as stateOfStatus, worstOf } from "../api/index.ts";
-import { isStartingCheck } from "./container-instances.ts";
+import { isStartingCheck } from "../catalog/container-instances.ts";
+import { type HealthState, type RouteReport, stateOfCheck as stateOfStatus, worstOf } from "./index.ts";
 
 /**
  * The state in which the web UI and `disco services` show an instance. It refines the state of its checks:
