@@ -22,6 +22,7 @@ test.each([
 	["Windows line ends", cert.replaceAll("\n", "\r\n")],
 	["a byte-order mark", `\ufeff${cert}`],
 	["a comment in Latin-1", Buffer.from(`# Z\u00fcrich\n${cert}`, "latin1")],
+	["classic Mac line ends", cert.replaceAll("\n", "\r")],
 	["its key", `${key}${cert}`],
 ])("a certificate with %s is read", (_name, content) => {
 	const path = written("ca.pem", content);

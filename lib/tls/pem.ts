@@ -81,7 +81,7 @@ function decodePem(bytes: Buffer): string {
 	// Reject UTF-16 with or without a mark, because other programs that use the same file could not read it either.
 	if (textEncoding(bytes) !== "utf-8" || text.includes("B\0E\0G\0I\0N"))
 		throw new Error("it is UTF-16 text; save it as UTF-8");
-	return text;
+	return text.replace(/\r\n?/g, "\n");
 }
 
 function isDerCertificate(bytes: Buffer): boolean {

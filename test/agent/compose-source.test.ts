@@ -36,7 +36,7 @@ it("the built registrator follows the files of a Compose project, and keeps its 
 	write(".env", "PORT=8002\n");
 	await hasPort(8002);
 	write("compose.yaml", "services:\n\tapi: {}\n");
-	await eventually("the error", () => registrator.output().includes("compose.yaml, line 2: found a tab"));
+	await eventually("the error", () => registrator.output().includes("compose.yaml, line 2: tabs are not allowed"));
 	expect(await ports()).toEqual([8002]);
 
 	write("compose.yaml", service.replace("${PORT:-8001}", "8003"));
