@@ -67,17 +67,22 @@ export function checkStart(
 	if (problem !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${problem}`);
 }
 
+/** The command with which each set of variables has passed its checks, which a restart asks for three times. */
+const checked = new WeakMap<Variables, object>();
+
 /**
  * Finds the executable and builds its arguments and environment. Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`,
  * `VARIABLE_UNUSABLE`.
  */
 function prepareExecution(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
 	const { file: name, args } = commandInvocation(command);
-	checkVariables(variables);
+	const isChecked = checked.get(variables) === command;
+	if (!isChecked) checkVariables(variables);
 
 	const file = findExecutable(name.trim(), path);
 	const spawnOptions = buildExecution(file, args, variables, () => findExecutable("env", path));
-	checkSize(spawnOptions, variables);
+	if (!isChecked) checkSize(spawnOptions, variables);
+	checked.set(variables, command);
 	return { file, spawnOptions };
 }
 

@@ -64,11 +64,9 @@ const preferences: readonly (readonly Reader[])[] = [
  * no quoting style works with both npm's dotenv and Node.
  */
 export function formatDotenvLine(name: string, value: string): string | undefined {
+	const supported = quotingStyles.map(({ readers }) => readers(value));
 	for (const required of preferences) {
-		const style = quotingStyles.find(({ readers }) => {
-			const supported = readers(value);
-			return required.every((reader) => supported.includes(reader));
-		});
+		const style = quotingStyles.find((_, at) => required.every((reader) => supported[at]?.includes(reader)));
 		if (style !== undefined) return `${name}=${style.quote}${value}${style.quote}`;
 	}
 	return undefined;

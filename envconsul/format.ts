@@ -36,22 +36,23 @@ export function formatVariables(variables: Variables, format: VariableFormat): B
 		return Buffer.from(`${JSON.stringify(Object.fromEntries(entries), null, "\t")}\n`);
 	}
 
-	const lines: Uint8Array[] = [];
+	const lines: string[] = [];
 	for (const [name, value] of variables) {
 		const problem = findNameProblem(name, format);
 		if (problem !== undefined) throw notWritableError(name, format, problem);
 
 		if (format === "shell") {
-			lines.push(Buffer.from(`export ${name}=`), quoteBytesForShell(value), Buffer.from("\n"));
+			lines.push(`export ${name}=${quoteForShell(Buffer.from(value).toString("latin1"))}\n`);
 			continue;
 		}
 
 		const line = writers[format](name, requireText(name, value, format));
 		if (typeof line !== "string") throw notWritableError(name, format, line.problem);
-		lines.push(Buffer.from(`${line}\n`));
+		lines.push(`${line}\n`);
 	}
 
-	return Buffer.concat(lines);
+	// A value for the shell may be any bytes, and latin1 maps every byte to one character and back.
+	return Buffer.from(lines.join(""), format === "shell" ? "latin1" : "utf8");
 }
 
 const writers: Readonly<Record<Exclude<VariableFormat, "json" | "shell">, LineWriter>> = {
@@ -82,13 +83,6 @@ function findNameProblem(name: string, format: VariableFormat): string | undefin
 		return /[\s=]|^#/.test(name) ? "its name contains whitespace, = or #; use -sanitize" : undefined;
 	if (/^\d[A-Za-z0-9_]*$/.test(name)) return "its name begins with a digit; rename the key";
 	return "its name may contain only letters, digits and _; use -sanitize";
-}
-
-/** Wraps a value in single quotes, inside which only the single quote itself needs escaping. */
-function quoteBytesForShell(value: Value): Uint8Array {
-	// latin1 maps every byte to one character and back.
-	const bytes = Buffer.from(value).toString("latin1");
-	return Buffer.from(quoteForShell(bytes), "latin1");
 }
 
 function requireText(name: string, value: Value, format: VariableFormat): string {

@@ -11,7 +11,7 @@ const reservedBytes = 4096;
 /** Checks that the system can pass each variable to a program. Error: `VARIABLE_UNUSABLE`. */
 export function checkVariables(variables: Variables): void {
 	for (const [name, value] of variables) {
-		if (name.includes("\0") || Buffer.from(value).includes(0)) {
+		if (name.includes("\0") || (typeof value === "string" ? value.includes("\0") : value.includes(0))) {
 			throw unusableError(name, "has a NUL byte, which environment variables cannot contain");
 		}
 
