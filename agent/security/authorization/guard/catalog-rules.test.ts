@@ -17,6 +17,7 @@ const state = {
 	catalogRecords: {
 		node: (name: string) => ({ n1, tagged: { ...n1, meta: { a: "1" }, taggedAddresses: { wan: "x" } } })[name],
 		service: (_: string, id: string) => [web, db].find((each) => each.id === id.toLowerCase()),
+		check: (_: string, id?: string) => checks.find(({ checkId }) => checkId === id),
 	},
 	nodeChecks: () => ({ value: checks }),
 	*serviceInstances(name: string) {
@@ -41,6 +42,13 @@ describe("writes", () => {
 		["removed tagged addresses", { node: "tagged", meta: { a: "1" } }, "node:write:tagged"],
 		["changes that are skipped", { address: "10.0.0.2", skipNodeUpdate: true }, ""],
 		["the ID of another service", { service: { ...web, id: "db-1" } }, `${onWeb} ${onDb}`],
+		["its own check again", { checks: [{ serviceId: "web-1", checkId: "web-alive" }] }, onWeb],
+		[
+			"the ID of another service's check",
+			{ checks: [{ serviceId: "web-1", checkId: "db-alive" }] },
+			`${onWeb} ${onDb}`,
+		],
+		["any check's ID on its own node", { checks: [{ serviceId: "web-1", checkId: "db-alive" }] }, `${onWeb} ${onNode}`],
 		["a node's check", { checks: [{ serviceId: "" }] }, onNode],
 		["a new service with its check", { service: { ...web, id: "web-2" }, checks: [{ serviceId: "web-2" }] }, onWeb],
 		["a check of another service", { service: web, checks: [{ serviceId: "db-1" }] }, `${onWeb} ${onDb}`],

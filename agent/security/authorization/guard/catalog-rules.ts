@@ -123,14 +123,17 @@ function requireRegistration(requester: Requester, registration: Registration): 
 
 	if (service !== undefined) {
 		// Reusing the ID of an existing service overwrites that service, so its name needs write permission too.
-		const replaced = findServiceName(requester, node, service.id);
+		const replaced = findAffectedService(requester, node, service.id);
 		// Consul's error does not say which permission is missing here.
 		if (replaced !== undefined && !requester.may(serviceWrite, replaced)) {
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 		}
 	}
 
-	for (const check of checks) requireCheck(requester, node, check, service?.id);
+	for (const check of checks) {
+		requireCheck(requester, node, check, service?.id);
+		requireReplacedCheck(requester, node, check);
+	}
 }
 
 /**
@@ -151,6 +154,20 @@ function requireCheck(
 	}
 }
 
+/**
+ * Requires write permission for the node, or for the service whose check has this ID, because writing the ID takes the
+ * check away from its owner. The caller checks the permission for the new owner.
+ */
+export function requireReplacedCheck(
+	requester: Requester,
+	node: string,
+	{ checkId, serviceId }: Pick<CheckContent, "checkId" | "serviceId">,
+): void {
+	const existing = requester.deps.state.catalogRecords.check(node, checkId);
+	if (existing === undefined || existing.serviceId === serviceId || requester.may(nodeWrite, node)) return;
+	requireCheckOwner(requester, node, existing);
+}
+
 function changesNode(registration: Registration, existing: NodeRecord): boolean {
 	if (registration.skipNodeUpdate) return false;
 	const { id, address, datacenter, taggedAddresses, meta } = registration;
@@ -166,8 +183,12 @@ function changesNode(registration: Registration, existing: NodeRecord): boolean 
 function requireCheckRemoval(requester: Requester, node: string, checkId: string): void {
 	const check = requester.deps.state.nodeChecks(node).value.find((each) => each.checkId === checkId);
 	if (check === undefined) throw unknownIdError(`check ID '${checkId}'`);
-	if (check.serviceId === "") requester.require(nodeWrite, node);
-	else requester.require(serviceWrite, check.serviceName);
+	requireCheckOwner(requester, node, check);
+}
+
+function requireCheckOwner(requester: Requester, node: string, { serviceId, serviceName }: CheckContent): void {
+	if (serviceId === "") requester.require(nodeWrite, node);
+	else requester.require(serviceWrite, serviceName);
 }
 
 function requireServiceName(requester: Requester, node: string, serviceId: string): string {
@@ -176,7 +197,12 @@ function requireServiceName(requester: Requester, node: string, serviceId: strin
 	return service;
 }
 
-/** Returns the name of the service with this ID on a node, or undefined if there is no such service. */
+/** Returns the name of the service that a write to this ID would change. The catalog ignores the case of IDs. */
+export function findAffectedService(requester: Requester, node: string, serviceId: string): string | undefined {
+	return requester.deps.state.catalogRecords.service(node, serviceId)?.service;
+}
+
+/** Returns the name of the service with exactly this ID, for calls that fail if there is no such service. */
 export function findServiceName(requester: Requester, node: string, serviceId: string): string | undefined {
 	const service = requester.deps.state.catalogRecords.service(node, serviceId);
 	// The catalog matches IDs case-insensitively, but Consul's permission checks do not.

@@ -10,12 +10,15 @@ const services = [
 	{ id: "db", service: "db" },
 ];
 const checks = [
-	{ checkId: "web-alive", serviceName: "web" },
-	{ checkId: "db-alive", serviceName: "db" },
+	{ checkId: "web-alive", serviceId: "web-1", serviceName: "web" },
+	{ checkId: "db-alive", serviceId: "db-1", serviceName: "db" },
+	{ checkId: "disk", serviceId: "", serviceName: "" },
 ];
 const state = {
-	catalogRecords: { service: (node: string, id: string) => services.find((each) => node === "n1" && each.id === id) },
-	nodeChecks: (node: string) => ({ value: node === "n1" ? checks : [] }),
+	catalogRecords: {
+		service: (node: string, id: string) => services.find((each) => node === "n1" && each.id === id.toLowerCase()),
+		check: (node: string, id: string) => checks.find((each) => node === "n1" && each.checkId === id.toLowerCase()),
+	},
 	session: (id: string) => ({ value: id === "s1" ? { node: "n1" } : undefined }),
 };
 
@@ -72,6 +75,7 @@ test.each<[string, object, string]>([
 	["overwriting it through its name", check("set", { checkId: "", name: "db-alive" }), `${web} ${db}`],
 	["deleting another service's check", check("delete", { checkId: "db-alive" }), `${web} ${db}`],
 	["a check on another service's ID", check("set", { serviceId: "db-1" }), `${web} ${db}`],
+	["overwriting the node's check", check("set", { checkId: "disk" }), `${web} ${n1}`],
 	["any check of one's own node", check("set", { checkId: "db-alive" }), `${web} ${n1}`],
 	["ending a session", { kind: "session", verb: "delete", id: "s1" }, "session:write:n1"],
 	["ending an unknown session", { kind: "session", verb: "delete", id: "s2" }, ""],

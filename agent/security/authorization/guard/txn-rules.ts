@@ -1,7 +1,7 @@
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { TxnOperation, TxnResult } from "../../../state/index.ts";
 import type { Permission } from "../../policy/index.ts";
-import { findServiceName } from "./catalog-rules.ts";
+import { findAffectedService, requireReplacedCheck } from "./catalog-rules.ts";
 import {
 	keyRead,
 	keyWrite,
@@ -97,7 +97,7 @@ function requireService(requester: Requester, { verb, node, service: { id, servi
 	// As in `deregister`, write permission on the node allows deleting any of its services.
 	if (verb.startsWith("delete") && requester.may(nodeWrite, node)) return;
 
-	const existing = findServiceName(requester, node, id === "" ? service : id);
+	const existing = findAffectedService(requester, node, id === "" ? service : id);
 	if (existing !== undefined) requester.require(serviceWrite, existing);
 }
 
@@ -112,11 +112,9 @@ function requireCheck(requester: Requester, { node, check }: OperationOf<"check"
 	else requester.require(serviceWrite, check.serviceName);
 	if (requester.may(nodeWrite, node)) return;
 
-	const id = check.checkId === "" ? check.name : check.checkId;
-	const existing = requester.deps.state.nodeChecks(node).value.find(({ checkId }) => checkId === id);
-	if (existing !== undefined) requester.require(serviceWrite, existing.serviceName);
+	requireReplacedCheck(requester, node, { checkId: check.checkId || check.name, serviceId: check.serviceId });
 
-	const service = findServiceName(requester, node, check.serviceId);
+	const service = findAffectedService(requester, node, check.serviceId);
 	if (service !== undefined) requester.require(serviceWrite, service);
 }
 
