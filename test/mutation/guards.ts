@@ -18,5 +18,5 @@ export function readGuards(): ReadonlyMap<string, Guard> {
 }
 
 export function testsOf(file: string, guard: Guard | undefined): readonly string[] {
-	return guard?.tests ?? [file.replace(/\.ts$/, ".test.ts")];
+	return guard?.tests ?? [file.replace(/\.tsx?$/, ".test.ts")];
 }

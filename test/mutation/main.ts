@@ -23,7 +23,7 @@ console.log(`${files.length - failed.length} passed, ${failed.length} failed`);
 process.exitCode = failed.length === 0 ? 0 : 1;
 
 function filesNamed(name: string): readonly string[] {
-	if (name.endsWith(".ts") && existsSync(name)) return [name];
+	if (/\.tsx?$/.test(name) && existsSync(name)) return [name];
 	const listed = [...guards.keys()].filter((file) => file.startsWith(name));
 	if (listed.length === 0) throw new Error(`${name} is neither a source file nor the directory of a listed file`);
 	return listed;
