@@ -38,7 +38,7 @@ it("the web UI keeps a container's past and its outage after it has restarted", 
 
 	await ui.open("dc1/changes?service=rt-api");
 	await row(/Deregistered/).waitFor();
-	expect(await row(/Registered at/).count()).toBe(2);
+	expect(await row(/rt-one.*Registered at/).count()).toBe(2);
 	expect(await row(/Healthy → down/).count()).toBe(1);
 	await ui.leave();
 });
