@@ -346,6 +346,7 @@ describe("the verdict", () => {
 
 		try {
 			await root.agent.registerService({ Name: "secret", Check: { TTL: "1h" } });
+			await root.agent.updateCheck("service:secret", { status: "critical", output: "" });
 			await expectCodes(root, ["route-down", "service-critical", "service-down"]);
 			const denied = ['service "secret"', 'service_prefix ""', 'node_prefix ""'];
 			for (const [at, rule] of denied.entries()) {
