@@ -152,7 +152,7 @@ async function announce(client: Client, hasOutage: () => boolean, ended: AbortSi
 	const tool = { Name: "disco-template", Version: "", StartedAt: new Date().toISOString(), Ready: true };
 	const file = {
 		...{ Name: "targets.ctmpl", Destination: "/etc/prometheus/targets.json", State: "rendered" as const },
-		...{ WaitsFor: [], Uses: [{ Kind: "service" as const, Name: "api" }], Error: "", Diff: "" },
+		...{ WaitsFor: [], Uses: [{ Kind: "service" as const, Name: "api" }], LeftOut: [], Error: "", Diff: "" },
 		...{ ChangedAt: tool.StartedAt, Cause: "health.service(api)" },
 	};
 

@@ -84,7 +84,11 @@ function LockTable({ locks }: { readonly locks: readonly Lock[] }) {
 			open={open}
 			details={(lock) => <LockDetails {...lock} />}
 			columns={[
-				{ label: "Key", width: "30%", cell: ({ name }) => <Name icon="locks" text={name} /> },
+				{
+					label: "Key",
+					width: "30%",
+					cell: ({ name, session }) => <Name icon="locks" text={name.replace(`/${session.ID}`, "/…")} />,
+				},
 				{
 					label: "Held by",
 					class: "below",
