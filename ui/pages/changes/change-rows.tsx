@@ -5,6 +5,7 @@ import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { baseName, parentFolder } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
 import { denialFor } from "../../api/permissions.ts";
+import { parseCause } from "../../cause.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Diff } from "../../components/diff.tsx";
@@ -191,6 +192,8 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 	if (deployedProject(entry) !== undefined) return <span title={note}>{note}</span>;
 
 	const state = entry.Starting === "after" ? "starting" : stateOfCheck(check, after ?? "passing");
+	// A connection error names the address of one instance.
+	const reason = group.length > 1 && parseCause(output ?? "").code === "" ? causeOf(entry) : (output ?? "");
 	const attribution = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
 
 	return (
@@ -204,8 +207,7 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 					{after !== undefined && <ins>{after || "empty"}</ins>}
 				</>
 			)}
-			{state !== "passing" && <Reason state={state} text={group.length > 1 ? causeOf(entry) : (output ?? "")} />}{" "}
-			{attribution}
+			{state !== "passing" && <Reason state={state} text={reason} />} {attribution}
 		</span>
 	);
 }

@@ -186,11 +186,12 @@ function Details({ entry }: { readonly entry: BriefEntry }) {
 	const instanceChecks = checks.filter(({ ServiceID: id }) => id !== "");
 	const failing = checks.filter(({ Status: status }) => status !== "passing");
 	const address = instanceAddress(entry);
+	const notes = [ejectionOf(node.Node, service.ID) ?? [], describeFileUses(findFileUses(tools, entry))].flat();
 
 	return (
 		<div class="check">
 			<Outputs checks={failing.length > 0 ? failing : instanceChecks} />
-			{describeFileUses(findFileUses(tools, entry)).map((text) => (
+			{notes.map((text) => (
 				<p key={text}>{capitalize(text)}.</p>
 			))}
 			<div class="actions">
