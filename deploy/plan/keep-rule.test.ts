@@ -1,35 +1,49 @@
 import { expect, it } from "vitest";
 import type { Container, ExitEvent } from "./container.ts";
-import { defersInterruption, hasExitedByItself, keepsNewImage, mayBeDatabase, upgradesDatabase } from "./keep-rule.ts";
+import {
+	hasExitedByItself,
+	keepsWrittenData,
+	mayConvertData,
+	mayKeepNewImage,
+	startsNewImageOnData,
+} from "./keep-rule.ts";
+import type { Update } from "./plan.ts";
 
-const database = { dataPath: "/data", hasNewImage: true, servesVisitors: false, action: "stop-first", service: {} };
+const database = {
+	dataPath: "/data",
+	hasNewImage: true,
+	servesVisitors: false,
+	wasLeftConverting: false,
+	containers: [{}],
+	service: {},
+};
 
 it.each([
 	[{}, true, true],
-	[{ action: "start-first" }, true, false],
+	[{ service: { definition: { depends_on: { prepare: {} } }, failureAction: "pause" } }, true, true],
+	[{ hasNewImage: false }, true, false],
 	[{ dataPath: undefined }, false, false],
-	[{ hasNewImage: false }, false, false],
 	[{ servesVisitors: true }, false, false],
 	[{ service: { failureAction: "rollback" } }, false, false],
-])("a database with %o keeps its new image: %s, and defers an interruption: %s", (change, keeps, defers) => {
-	const update = { ...database, ...change } as Parameters<typeof keepsNewImage>[0];
-	expect([keepsNewImage(update), defersInterruption(update)]).toEqual([keeps, defers]);
+])("a service with %j keeps written data: %s, and may keep its new image: %s", (change, keepsData, keepsImage) => {
+	const update = { ...database, ...change } as unknown as Update;
+	expect([keepsWrittenData(update), mayKeepNewImage(update)]).toEqual([keepsData, keepsImage]);
 });
 
 it.each([
 	[{}, true, true],
-	[{ hasNewImage: false }, true, false],
-	[{ hasNewImage: false, wasLeftConverting: true }, true, true],
-	[{ service: { definition: { depends_on: {} }, failureAction: "pause" } }, true, true],
+	[{ servesVisitors: true }, true, true],
+	[{ hasNewImage: false }, false, false],
+	[{ hasNewImage: false, wasLeftConverting: true }, false, true],
+	[{ hasNewImage: false, containers: [] }, false, true],
 	[{ dataPath: undefined }, false, false],
-	[{ servesVisitors: true }, false, false],
-	[{ service: { definition: { depends_on: { db: {} } } } }, false, false],
-	[{ service: { definition: {}, failureAction: "rollback" } }, false, false],
-])("a service with %j may be a database: %s, and is upgraded as one: %s", (change, isDatabase, isUpgraded) => {
-	const update = { ...database, service: { definition: {} }, wasLeftConverting: false, ...change };
-	const rules = [mayBeDatabase, upgradesDatabase];
-	expect(rules.map((rule) => rule(update as Parameters<typeof rule>[0]))).toEqual([isDatabase, isUpgraded]);
-});
+])(
+	"a service with %j replaces the image on its data: %s, and may start a new one there: %s",
+	(change, replaces, starts) => {
+		const update = { ...database, ...change } as unknown as Update;
+		expect([mayConvertData(update), startsNewImageOnData(update)]).toEqual([replaces, starts]);
+	},
+);
 
 const crash = { action: "die", code: 1 } as const;
 

@@ -9,12 +9,20 @@ const choices = {
 	outages: [undefined, [], down],
 	alsoDown: [undefined, [], [{ route: "blog.test", reason: "it has no instance" }]],
 	touched: [[], ["web"]],
-	databases: [[], ["db"]],
+	forwardOnly: [[], ["db"]],
 	unfinished: [[], ...["image", "settings", "none"].map((wayBack) => [{ name: "db", wayBack, images: ["db:2"] }])],
 };
 const endings = Object.entries(choices).reduce<object[]>(
 	(all, [name, values]) => all.flatMap((ending) => values.map((value) => ({ ...ending, [name]: value }))),
-	[{ duration: "3 s", restored: "the previous version is serving", wasDownBefore: false, selectionFlags: "-H m1" }],
+	[
+		{
+			undone: { written: [], unknown: [] },
+			duration: "3 s",
+			restored: "the previous version is serving",
+			wasDownBefore: false,
+			selectionFlags: "-H m1",
+		},
+	],
 ) as Ending[];
 
 it("every last line says whether the routes work, and every failure says what to do", () => {
@@ -37,8 +45,8 @@ it("every last line says whether the routes work, and every failure says what to
 });
 
 it("no last line leads a database back to its older image", () => {
-	const isKept = ({ course, databases, unfinished }: Ending) =>
-		course === "reverted" && databases.length > 0 && unfinished.length > 0;
+	const isKept = ({ course, forwardOnly, unfinished }: Ending) =>
+		course === "reverted" && forwardOnly.length > 0 && unfinished.length > 0;
 
 	for (const ending of endings.filter(isKept))
 		expect(decideOutcome(ending).text).not.toMatch(/disco rollback|previous Compose file/);
@@ -48,9 +56,19 @@ it("the last line shows the ways out for a service that only looks like a databa
 	const failure = { ...endings[0], course: "reverted", outages: [], touched: ["db"] } as Ending;
 	const unfinished = [{ name: "db", wayBack: "image", images: ["db:2"], mayBeConverting: true }] as const;
 
-	const { text } = decideOutcome({ ...failure, unfinished, databases: ["db"] });
+	const { text } = decideOutcome({ ...failure, unfinished, forwardOnly: ["db"] });
 	expect(text).toMatch(/read its log.* docker compose stop db\b.* not a database needs failure_action: rollback\./);
 	expect(decideOutcome({ ...failure, unfinished }).text).not.toMatch(/compose stop|failure_action/);
+});
+
+it.each([
+	[{ written: ["web"], unknown: [] }, "The newer version has written to the data of web,"],
+	[{ written: ["web"], unknown: ["wiki"] }, "The newer version may have written to the data of web, wiki,"],
+])("the last line names the data that a rollback has not restored: %j", (undone, sentence) => {
+	const rolledBack = { ...endings[0], course: "reverted", outages: [], touched: ["web"] } as Ending;
+
+	expect(decideOutcome({ ...rolledBack, undone }).text).toContain(sentence);
+	expect(decideOutcome(rolledBack).text).not.toContain("written");
 });
 
 it("a rollback never ends with Deployed", () => {

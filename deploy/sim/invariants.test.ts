@@ -368,8 +368,9 @@ describe.each([false, true])("with a restart policy: %s", (restarts) => {
 
 	test.each([
 		{ behaviour: "crashes", version: 1 },
-		{ behaviour: "500", version: 2 },
-		{ behaviour: "500", alwaysRollsBack: true, version: 1 },
+		{ behaviour: "500", version: 1 },
+		{ behaviour: "500", writesAtStart: true, version: 2 },
+		{ behaviour: "500", writesAtStart: true, alwaysRollsBack: true, version: 1 },
 	] as const)(
 		"an application with data behind nginx follows the same rule: %j",
 		async ({ behaviour, version, ...shape }) => {
@@ -428,7 +429,7 @@ test("a first start waits for an unhealthy database that the application require
 });
 
 test.each([{}, { startsFirst: true }, { hasNginx: true, alwaysRollsBack: true }])(
-	"Ctrl-C rolls %j back at once, as announced",
+	"Ctrl-C rolls %j back at once if it listens",
 	async (shape) => {
 		const world = await runningWorld({ hasUploads: true, hasQuickChecks: true, ...shape });
 		const startMs = world.clock.monotonicMs();
@@ -437,7 +438,6 @@ test.each([{}, { startsFirst: true }, { hasNginx: true, alwaysRollsBack: true }]
 		await world.wait(1_000);
 		expect(world.clock.monotonicMs() - startMs).toBeLessThan(30_000);
 		expect([world.versions(), world.works()]).toEqual([[1], true]);
-		expect(world.lines.join("\n").match(/Ctrl-C would stop|ctrl-c/g)).toEqual(["Ctrl-C would stop", "ctrl-c"]);
 	},
 );
 
@@ -498,7 +498,7 @@ test("the requests that are stuck in the previous version do not count against i
 
 test.each([
 	{ hasUploads: true, timeoutMs: undefined, Outcome: "deployed" },
-	{ hasUploads: true, timeoutMs: 60_000, Outcome: "rolled-back" },
+	{ hasUploads: true, timeoutMs: 60_000, Outcome: "failed" },
 	{ hasUploads: false, timeoutMs: undefined, Outcome: "rolled-back" },
 ])("a version that converts data for 100 s ends as %j", async ({ hasUploads, timeoutMs, Outcome }) => {
 	const world = await runningWorld({ hasUploads });
@@ -506,6 +506,7 @@ test.each([
 
 	const report = await world.deploy({ number: 2, behaviour: "converts" }, timeoutMs ? { timeoutMs } : {});
 	expect([report?.Outcome, failedVisits(world)]).toEqual([Outcome, 0]);
+	if (hasUploads) expect([world.versions(), world.dataRisks]).toEqual([[2], []]);
 });
 
 test.each([{}, { hasQuickChecks: true }])(

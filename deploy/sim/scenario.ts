@@ -1,4 +1,4 @@
-import { test } from "vitest";
+import { expect, test } from "vitest";
 import { nameOf } from "../../test/support/golden-lines.ts";
 import { readAdvice } from "./advice.ts";
 import { runningWorld } from "./running-world.ts";
@@ -14,7 +14,8 @@ export const killedAfter = (afterMs: number) => ({ interruption: { kind: "kill",
 
 /**
  * Plays a story on a site that runs version 1. If it ends with advice, it is played again for a user who follows that.
- * The advice has made things worse if only that user has lost the site, or has put more data at risk.
+ * That user must neither lose the site nor put more data at risk. This is an assertion, so that no golden file can
+ * accept harmful advice.
  */
 export function scenario(
 	name: string,
@@ -41,8 +42,9 @@ export function scenario(
 		if (readAdvice(alone) === undefined) return;
 
 		const advised = await play(adviceRoundsMax);
-		const hasNewRisk = advised.dataRisks.some((risk) => !alone.dataRisks.includes(risk));
-		const isWorse = hasNewRisk || (alone.works() && !advised.works());
-		advised.title = `${nameOf(task)}, and the advice is followed${isWorse ? ": WORSE" : ""}`;
+		const newRisks = advised.dataRisks.filter((risk) => !alone.dataRisks.includes(risk));
+		advised.title = `${nameOf(task)}, and the advice is followed`;
+		expect(newRisks, "the advice has put more data at risk").toEqual([]);
+		expect(alone.works() && !advised.works(), "the advice has taken the site down").toBe(false);
 	});
 }

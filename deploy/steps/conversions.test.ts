@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/fake-clock.ts";
 import type { DiscoError } from "../../lib/errors.ts";
+import type { Writes } from "../adapters/write-search.ts";
 import type { Session } from "../session.ts";
 import { awaitConversion } from "./conversions.ts";
 import type { Target } from "./target.ts";
@@ -14,6 +15,7 @@ interface Setup {
 	readonly restarts?: number;
 	/** The exit code of the command that looks for an open port. */
 	readonly exitCode?: number;
+	readonly writes?: Writes;
 	readonly ageMs?: number;
 	readonly isDryRun?: boolean;
 }
@@ -24,20 +26,24 @@ function replace({ command = "deploy", exitCode = doesNotListen, ageMs = 50_000,
 	const hostClock = { nowMs: 1_000_000 + ageMs };
 	const State = { Status: "running", StartedAt: new Date(1_000_000).toISOString(), ...setup.state };
 	const container = { Name: "shop-db-1", Config: {}, RestartCount: setup.restarts ?? 0, State };
-	const engine = { nowMs: async () => hostClock.nowMs, startCommand: async () => async () => exitCode };
+	const engine = {
+		nowMs: async () => hostClock.nowMs,
+		startCommand: async () => async () => exitCode,
+		findWrites: async () => setup.writes ?? "written",
+	};
 	const target: unknown = {
 		action: "stop-first",
 		wasLeftConverting: true,
 		dataPath: "/data",
 		service: { name: "db", definition: {} },
-		host: { engine, containers: async () => [container] },
+		host: { engine, disco: { Image: "disco-edge" }, containers: async () => [container] },
 		onHost: "",
 		containers: [],
 		...setup.target,
 	};
 
 	const run = { clock, hostClock, State, lines: [] as string[], outcome: "waits" };
-	const output = { line: (text: string) => run.lines.push(text) };
+	const output = { line: (text: string) => run.lines.push(text), warn() {} };
 	const { signal } = new AbortController();
 	const session: unknown = { clock, signal, output, conversionMs: 60_000, userOptions: { isDryRun: setup.isDryRun } };
 	awaitConversion(command, target as Target, session as Session).then(
@@ -51,6 +57,8 @@ it.each<[string, string, Setup]>([
 	["waits", "the database does not listen yet", {}],
 	["waits", "the new version would start first", { target: { action: "start-first" } }],
 	["waits", "only a health check can tell", { exitCode: hasNoGrep, state: { Health: { Status: "starting" } } }],
+	["waits", "the search for changed files has no result", { writes: "unknown" }],
+	["waits", "a site is still writing to its own files", { target: { servesVisitors: true } }],
 	["refuses", "it is a rollback", { command: "rollback" }],
 	["refuses", "the conversion's time is up", { ageMs: 60_000 }],
 	["continues", "it is a dry run", { isDryRun: true }],
@@ -61,7 +69,7 @@ it.each<[string, string, Setup]>([
 	["continues", "the database has restarted", { restarts: 1 }],
 	["continues", "no command has left a conversion", { target: { wasLeftConverting: false } }],
 	["continues", "the database is not replaced", { target: { action: "none" } }],
-	["continues", "the service is no database", { target: { servesVisitors: true } }],
+	["continues", "the database has written nothing", { writes: "unwritten" }],
 ])("the command %s if %s", async (outcome, _, setup) => {
 	const run = replace(setup);
 	await run.clock.advanceAsync(3_000);
