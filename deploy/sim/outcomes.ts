@@ -64,7 +64,11 @@ function describeCommand(command: Command): string {
 	const { version, options, report, durationMs } = command;
 	const { isRollback, services = [], timeoutMs, interruption, stopped } = options;
 
-	const behaviours = [version.behaviour !== "good" && version.behaviour, version.database && `db ${version.database}`];
+	const behaviours = [
+		version.behaviour !== "good" && version.behaviour,
+		version.database && `db ${version.database}`,
+		version.vpn && `vpn ${version.vpn}`,
+	];
 	const traits = behaviours.filter(Boolean).join(", ");
 	const words = [
 		stopped && `stop ${stopped} and`,
@@ -92,10 +96,9 @@ function describeSite(world: World): string {
 
 function describeContainer(docker: DockerModel, container: ContainerModel): string[] {
 	const { image, description } = container;
-	const owner = /^container:(.+)/.exec(description.HostConfig.NetworkMode)?.[1];
-	if (owner !== undefined && !docker.running().some(({ id, name }) => id === owner || name === owner))
+	if (description.HostConfig.NetworkMode.startsWith("container:") && docker.networkOwner(container) === undefined)
 		return [`${serviceOf(container)} WITHOUT NETWORK`];
 
-	if (image.role !== "web" && image.role !== "database") return [];
+	if (!["web", "database", "vpn"].includes(image.role)) return [];
 	return [`${serviceOf(container)} v${image.version}${docker.listens(container) ? "" : " (not listening)"}`];
 }
