@@ -82,5 +82,5 @@ it.each([
 	["service:api", 1, undefined],
 ])("a sidecar in the network %s with %i replicas", (network_mode, replicas, expected) => {
 	const services = [{ name: "sidecar", definition: { network_mode }, replicas }];
-	expect(sharedNetworkObstacle({ name: "web" } as Service, { services } as unknown as Project)).toEqual(expected);
+	expect(sharedNetworkObstacle({ name: "web" } as Service, { services } as unknown as Project, [])).toEqual(expected);
 });

@@ -1,6 +1,7 @@
-import type { Container } from "./container.ts";
+import { type Container, serviceName } from "./container.ts";
 import { listNewVersionLabels, routeLabelPattern } from "./labels.ts";
 import { anonymousVolumes, hasConcurrentWriters, type Versions, writablePaths } from "./mounts.ts";
+import { findNetworkOwner } from "./network-users.ts";
 import type { Project, Service } from "./project.ts";
 
 const automaticPortPattern = /^0?$/;
@@ -29,14 +30,17 @@ export function overlapObstacle(
 }
 
 /**
- * Returns an obstacle if another selected service uses this one's network. While both versions run, Compose would
- * attach that service to the old container, and it would lose its network when that one is removed. A service that is
- * not selected is never attached again, so stopping first would only cut it off after a failure too.
+ * Returns an obstacle if another service uses this one's network, or is about to. It can be in only one network, and
+ * the new version may not work without it, as with a VPN container that has the route of an application.
  */
-export function sharedNetworkObstacle({ name }: Service, { services }: Project): string | undefined {
-	const mode = `service:${name}`;
-	const sidecar = services.find(({ definition, replicas }) => definition.network_mode === mode && replicas > 0);
-	return sidecar && `${sidecar.name} uses its network`;
+export function sharedNetworkObstacle(
+	{ name }: Service,
+	{ services }: Project,
+	users: readonly Container[],
+): string | undefined {
+	const selected = services.filter((service) => findNetworkOwner(service) === name && service.replicas > 0);
+	const [user] = [...selected.map((service) => service.name), ...users.map(serviceName)];
+	return user && `${user} uses its network`;
 }
 
 function findObstacle(versions: Versions, hasRoute: boolean, peers: readonly Container[]): string | undefined {

@@ -88,6 +88,15 @@ describe("the planner", () => {
 		expect(web).toMatchObject({ action: "stop-first", reason: "vpn uses its network" });
 	});
 
+	it.each([
+		["running", "container:web-1", "stop-first"],
+		["exited", "container:web-1", "start-first"],
+		["running", "default", "start-first"],
+	])("with an unselected container that is %s in the network %s, a service gets %s", (status, NetworkMode, action) => {
+		const sidecar = { ...container("sidecar-1", status), HostConfig: { NetworkMode, PidMode: "", IpcMode: "" } };
+		expect(plan({ web: routed }, { containers: [container("web-1"), sidecar] })).toMatchObject([{ action }]);
+	});
+
 	it("says if a routed service stops first only for its published port", () => {
 		const reason = (fields: Definition) =>
 			plan({ web: { ...routed, ports: [{ published: "80" }], ...fields } })[0]?.reason;

@@ -1,7 +1,7 @@
 /** Writes one line for each world of a test file. docs/internals/deploy.md explains the columns. */
 import { afterAll, beforeAll } from "vitest";
 import { pinLines, seconds } from "../../test/support/golden-lines.ts";
-import { type ContainerModel, type DockerModel, serviceOf } from "./docker.ts";
+import { type ContainerModel, type DockerModel, serviceOf, usesOtherNetwork } from "./docker.ts";
 import type { Shape } from "./shapes.ts";
 import { type Command, World } from "./world.ts";
 
@@ -95,8 +95,8 @@ function describeSite(world: World): string {
 }
 
 function describeContainer(docker: DockerModel, container: ContainerModel): string[] {
-	const { image, description } = container;
-	if (description.HostConfig.NetworkMode.startsWith("container:") && docker.networkOwner(container) === undefined)
+	const { image } = container;
+	if (usesOtherNetwork(container) && docker.networkOwner(container) === undefined)
 		return [`${serviceOf(container)} WITHOUT NETWORK`];
 
 	if (!["web", "database", "vpn"].includes(image.role)) return [];

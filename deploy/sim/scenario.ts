@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { nameOf } from "../../test/support/golden-lines.ts";
 import { readAdvice } from "./advice.ts";
+import { type DockerModel, usesOtherNetwork } from "./docker.ts";
 import { runningWorld } from "./running-world.ts";
 import type { Shape } from "./shapes.ts";
 import type { World } from "./world.ts";
@@ -34,6 +35,10 @@ export function scenario(
 			if (advice !== undefined) await world.deploy(...advice);
 		}
 		await world.wait(shape.hasStrictDatabase ? conversionMs : 10_000);
+
+		const isCutOff = (docker: DockerModel) =>
+			docker.running().some((each) => usesOtherNetwork(each) && docker.networkOwner(each) === undefined);
+		expect(world.dockers.some(isCutOff), "a container has lost its network").toBe(false);
 		return world;
 	}
 

@@ -1,6 +1,7 @@
 import { pollTicks } from "../context.ts";
 import { type Container, instancesOf, isAmong, isRunning, listAddresses, serviceName } from "../plan/container.ts";
 import { sharesMount } from "../plan/mounts.ts";
+import { findNetworkOwner } from "../plan/network-users.ts";
 import { isListening } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
 import { awaitHold } from "./drain.ts";
@@ -30,9 +31,19 @@ export class Dependents {
 		this.#knownAddresses = listAddresses(target.previous);
 	}
 
-	/** Returns whether a failed probe concerns one of the dependents. */
+	/** The services whose routes may lead to this one. The owner of its network is one, if it is a VPN, for example. */
+	get #fronts(): readonly string[] {
+		const owner = findNetworkOwner(this.#target.service);
+		return owner === undefined ? this.#target.dependents : [...this.#target.dependents, owner];
+	}
+
+	get mayHaveRoutes(): boolean {
+		return this.#fronts.length > 0;
+	}
+
+	/** Returns whether a failed probe concerns one of the dependents, or the owner of the service's network. */
 	readonly ownsFinding = ({ containers }: RouteFinding): boolean =>
-		containers.some((container) => this.#target.dependents.includes(serviceName(container)));
+		containers.some((container) => this.#fronts.includes(serviceName(container)));
 
 	/**
 	 * Checks whether the previous version listens on a port, and whether the dependents may need it to serve a request.

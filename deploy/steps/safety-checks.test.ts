@@ -9,17 +9,31 @@ const withMount = (source: string) => ({ definition: { volumes: [{ type: "bind",
 
 const running = { State: { Status: "running" }, Image: "gone" };
 
+const converting = {
+	...running,
+	Name: "shop-db-1",
+	Image: "present",
+	RestartCount: 0,
+	Config: { Labels: { "com.docker.compose.service": "db" } },
+	HostConfig: { NetworkMode: "container:vpn" },
+};
+const sidecar = { ...converting, Name: "shop-sidecar-1" };
+
 /** Checks an update after a harmless one, on a host that has only the path and the image `present`. */
 function check(change: object, allowsNewMounts = false) {
 	const engine = {
 		lacksPath: async (path: string) => path !== "present",
 		image: async (id: string) => (id === "present" ? {} : undefined),
 	};
-	const host = { disco, engine };
-	const lists = { obsolete: [], movedData: [], containers: [], previous: [] };
+	const host = { disco, engine, node: "m1", containers: async () => [converting] };
+	const lists = { obsolete: [], movedData: [], containers: [], previous: [], networkUsers: [] };
 	const harmless = { action: "stop-first", service: { definition: {} }, host, ...lists };
 	const targets: unknown = [harmless, { ...harmless, ...change }];
-	const session: unknown = { userOptions: { allowsNewMounts }, existsLocally: (path: string) => path === "/local" };
+	const session: unknown = {
+		journal: { converting: new Set(["db@m1"]) },
+		userOptions: { allowsNewMounts },
+		existsLocally: (path: string) => path === "/local",
+	};
 	return rejectUnsafePlan(targets as Target[], session as Session);
 }
 
@@ -36,6 +50,8 @@ it.each([
 
 it.each([
 	["its own container", { obsolete: [disco] }],
+	["may still be converting", { networkUsers: [converting] }],
+	["its image no longer exists", { networkUsers: [{ ...sidecar, Image: "gone" }] }],
 	["would write to", { writeConflict: "a volume of db" }],
 	["could not be rolled back", { previous: [{ ...running, Image: "present" }, running] }],
 	["could not be rolled back", { previous: [running], service: { definition: {}, failureAction: "rollback" } }],
@@ -52,6 +68,7 @@ it.each([
 	["a missing path never had files", { service: withMount("/remote") }],
 	["the host has the path", { service: withMount("present"), containers: mounted }],
 	["the mount is a volume", { service: { definition: { volumes: [{ type: "volume", source: "/local" }] } } }],
+	["a container in its network can move", { networkUsers: [sidecar] }],
 	["the previous image exists", { previous: [{ ...running, Image: "present" }] }],
 	["only a stopped container has lost its image", { previous: [{ ...running, State: { Status: "exited" } }] }],
 	["the previous container keeps running", { previous: [running], action: "start-first" }],

@@ -95,6 +95,7 @@ async function surveyHost(
 		host,
 		onHost,
 		projectContainers: containers,
+		projectServices: project.all,
 		dependents: findDependents(project, update.service.name).map(({ name }) => name),
 		isImageUnknown: userOptions.isDryRun && mayFetch(update.service, session),
 	}));

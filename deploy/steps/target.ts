@@ -1,6 +1,7 @@
 import type { Host } from "../adapters/hosts.ts";
 import { type Container, serviceName } from "../plan/container.ts";
 import type { Update } from "../plan/plan.ts";
+import type { Service } from "../plan/project.ts";
 
 /** A host, and how to refer to it in messages. */
 export interface NamedHost {
@@ -13,6 +14,8 @@ export interface NamedHost {
 export interface Target extends Update, NamedHost {
 	/** The project's containers on the host before the deployment. */
 	readonly projectContainers: readonly Container[];
+	/** All active services of the project, including unselected ones. */
+	readonly projectServices: readonly Service[];
 	/** The services that depend on this one, directly or indirectly. */
 	readonly dependents: readonly string[];
 	/** Set in a dry run if a build or a pull would come first, and might change the plan. */
