@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import {
 	addRelease,
 	findLaterAdditions,
+	findLeftUnchanged,
 	formatReleases,
 	isReleaseImageName,
 	parseReleases,
@@ -33,6 +34,18 @@ it.each([
 	["keeps the images of other services", "1: web=a db=d", "2: web=b", "2: web=b db=d, 1: web=a db=d"],
 	["keeps three releases", "3: web=c, 2: web=b, 1: web=a", "4: web=d", "4: web=d, 3: web=c, 2: web=b"],
 	["adds none without a new image", "2: web=b, 1: web=a", "3: web=b db=d", "2: web=b db=d, 1: web=a"],
+	[
+		"keeps three releases of each machine, and no more",
+		"4: web@m1=c web@m2=y, 3: web@m1=b web@m2=y, 2: web@m1=a web@m2=y, 1: web@m1=a web@m2=x",
+		"5: web@m1=d",
+		"5: web@m1=d web@m2=y, 4: web@m1=c web@m2=y, 3: web@m1=b web@m2=y, 1: web@m2=x",
+	],
+	[
+		"keeps all images of a release that every machine can reach",
+		"3: web@m1=b web@m2=y, 2: web@m1=b web@m2=x, 1: web@m1=a web@m2=x",
+		"4: web@m2=z",
+		"4: web@m1=b web@m2=z, 3: web@m1=b web@m2=y, 2: web@m1=b web@m2=x, 1: web@m1=a web@m2=x",
+	],
 	[
 		"joins the release that it brings to another host",
 		"2: web@m1=b web@m2=a, 1: web@m1=a web@m2=a",
@@ -80,6 +93,13 @@ it.each([
 	["keeps that image once", "3: web=c db=e, 2: web=b db=e, 1: web=a db=d", 2, "web=a", "2: web=a db=e, 1: web=a db=d"],
 	["tells releases of the same second apart", "1: web=b, 1: web=a", 1, "web=a", "1: web=a"],
 	["tells releases with the same images apart", "3: web=a, 2: web=b, 1: web=a", 2, "web=a", "1: web=a"],
+	[
+		"keeps the releases of another machine",
+		"2: web@m1=a web@m2=y, 1: web@m2=x",
+		1,
+		"web@m2=x",
+		"2: web@m1=a web@m2=x, 1: web@m2=x",
+	],
 	["leaves its target unchanged", "2: web=b, 1: web=a", 1, "web=a db=d", "1: web=a"],
 ])("a rollback %s", (_, before, index, restored, after) => {
 	const releases = history(before);
@@ -92,6 +112,16 @@ it("a later host conflicts with a rollback only if it would keep another image o
 		conflicting: ["web@m2"],
 		unaffected: ["web@m3", "we@m1", "db@m2"],
 	});
+});
+
+it.each([
+	["has its own build of some version", "web@m1=b web@m2=y", "1: web@m1=b web@m2=x", ["web@m1"]],
+	["already has the older image", "web@m1=a web@m2=b", "1: web@m1=a web@m2=a", []],
+	["changes too", "web@m1=b web@m2=y", "1: web@m1=a web@m2=x", []],
+	["runs another service", "db@m1=d web@m2=y", "1: db@m1=d web@m2=x", []],
+	["is not in the release", "web@m1=b web@m2=y", "1: web@m2=x", []],
+])("a rollback leaves these behind if m1 %s", (_, current, target, expected) => {
+	expect(findLeftUnchanged(images(current), release(target))).toEqual(expected);
 });
 
 it("a renamed service keeps its history", () => {
