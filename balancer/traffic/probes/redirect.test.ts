@@ -4,6 +4,7 @@ import type { RouteOptions } from "../../options/list.ts";
 import { routeMapKey } from "../../routes/table.ts";
 import { routeWith } from "../testing/simulated-site.ts";
 import { Prober } from "./prober.ts";
+import type { ProbeRequest } from "./request.ts";
 import { probeTarget } from "./target.ts";
 
 function keyedRoute(address: string, options: RouteOptions = {}) {
@@ -14,19 +15,27 @@ function keyedRoute(address: string, options: RouteOptions = {}) {
 /** Probes a route whose instance sends these redirects in turn, and then 500. Returns the requests and the result. */
 async function probe(address: string, locations: readonly string[], options?: RouteOptions) {
 	const route = keyedRoute(address, options);
-	const routes = [route, keyedRoute("shop.test/auth"), keyedRoute("other.test")];
+	const routes = [
+		route,
+		keyedRoute("shop.test/auth"),
+		keyedRoute("other.test"),
+		keyedRoute("tcp://:9443"),
+		keyedRoute("tls://mail.test"),
+	];
 	const sent: string[] = [];
+	const headers: ProbeRequest["headers"][] = [];
 
 	const prober = new Prober(new FakeClock(), async (request) => {
 		const location = locations[sent.length];
 		sent.push(request.path);
+		headers.push(request.headers);
 		expect([request.address, request.port, request.headers["cookie"]]).toEqual(["192.0.2.9", 1, undefined]);
 		return { status: location === undefined ? 500 : 302, isGrpc: false, location };
 	});
 
 	const findRoute = (key: string) => routes.find((each) => each.key === key);
 	const target = probeTarget(route, route.claims[0] ?? expect.unreachable(), findRoute, () => route.options);
-	return { sent, result: await prober.probe(target, "deployment") };
+	return { sent, headers, result: await prober.probe(target, "deployment") };
 }
 
 it.each<[string, string, string, RouteOptions?]>([
@@ -48,7 +57,7 @@ it.each<[string, string, RouteOptions?]>([
 	["shop.test", "//other.test/"],
 	["shop.test", "/\\other.test/"],
 	["shop.test", "https://shop.test@other.test/"],
-	["shop.test", "https://shop.test:8443/"],
+	["shop.test", "https://shop.test:9443/"],
 	["shop.test", "http://192.0.2.9:2/"],
 	["shop.test", "ftp://shop.test/"],
 	["shop.test", "https://["],
@@ -60,10 +69,24 @@ it.each<[string, string, RouteOptions?]>([
 	["shop.test", "/login", { leftToOthers: { except: [], only: ["/api"] } }],
 	["shop.test/app", "/login"],
 	["shop.test/app", "/app/../login"],
-	["http://shop.test", "https://shop.test/"],
+	["http://shop.test", "https://shop.test/auth"],
+	["http://shop.test/app", "https://shop.test/login"],
+	["http://other.test", "https://other.test/"],
+	["http://mail.test", "https://mail.test/login"],
 ])("a probe of %s ends at a redirect that leaves the route (%#)", async (address, location, options) => {
 	const { sent, result } = await probe(address, [location], options);
 	expect([sent.length, result?.State, result?.Status]).toEqual([1, "works", 302]);
+});
+
+it.each([
+	["http://shop.test", "https://shop.test/", "https", "shop.test", "443"],
+	["http://shop.test", "http://shop.test:8080/", "http", "shop.test:8080", "8080"],
+	["shop.test", "https://shop.test:8443/", "https", "shop.test:8443", "8443"],
+	["shop.test", "http://shop.test/", "https", "shop.test", "443"],
+])("a probe of %s takes the scheme and port of %s along", async (address, location, scheme, host, port) => {
+	const expected = { host, "x-forwarded-host": host, "x-forwarded-proto": scheme, "x-forwarded-port": port };
+	const { headers } = await probe(address, [location, "/login"]);
+	expect(headers.slice(1)).toMatchObject([expected, expected]);
 });
 
 it("names the last path, without the secrets that it may carry", async () => {

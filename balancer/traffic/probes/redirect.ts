@@ -1,13 +1,14 @@
 import type { RouteOptions } from "../../options/list.ts";
 import { lookupPath, matchRoute } from "../../routes/match.ts";
+import { routeMapKey } from "../../routes/table.ts";
 import type { Route } from "../../routes/types.ts";
 import { type ProbeRequest, visitorHost } from "./request.ts";
 
 const locationLengthMax = 2_000;
 
 /**
- * Returns the path and query to which a redirect leads, if the same route serves them. Returns undefined for any other
- * host, port or route. `findRoute` looks a route up by its key.
+ * Returns the address to which a redirect leads, if it has the route's own host name and path. Its scheme and port may
+ * differ, because a proxy in front may serve them, unless another route does. `findRoute` looks a route up by its key.
  */
 export function redirectWithinRoute(
 	location: string,
@@ -15,22 +16,27 @@ export function redirectWithinRoute(
 	route: Route,
 	options: RouteOptions,
 	findRoute: (key: string) => Route | undefined,
-): string | undefined {
+): URL | undefined {
 	const { scheme, port, scope } = route.address;
 	const host = visitorHost(route);
-	const base = `${scheme}://${host}${from.displayPath}`;
+	const base = `${from.origin}${from.displayPath}`;
 	if (location.length > locationLengthMax || !URL.canParse(location, base)) return undefined;
 
-	// An application behind a proxy often redirects to HTTP. On an HTTPS route, the balancer sends the visitor back.
 	const url = new URL(location, base);
-	const hasOwnScheme = url.protocol === "http:" || url.protocol === `${scheme}:`;
-	if (!hasOwnScheme || url.host !== host) return undefined;
+	if (!["http:", "https:"].includes(url.protocol) || url.hostname !== host) return undefined;
 
-	// A route with a longer path may take the request to another service.
+	// An application behind a proxy often redirects to HTTP. On an HTTPS route, the balancer sends the visitor back.
+	if (scheme === "https" && url.port === "") url.protocol = "https:";
+
+	// A route with a longer path, or with the other scheme, may take the request to another service.
 	const routes = { get: (key: string) => findRoute(scope === undefined ? key : `${scope}@${key}`) };
-	const serving = matchRoute(routes, { host, port, path: lookupPath(url.pathname) }, [scheme]);
+	const request = { host, port, path: lookupPath(url.pathname) };
+	const isOwnPath = matchRoute(routes, request, [scheme])?.key === route.key && !isExcluded(url.pathname, options);
 
-	return serving?.key === route.key && !isExcluded(url.pathname, options) ? url.pathname + url.search : undefined;
+	const schemes = url.protocol === "https:" ? (["https", "tls"] as const) : (["http"] as const);
+	const tcpKey = routeMapKey({ scheme: "tcp", host: "", path: "", port: Number(url.port) });
+	const serving = url.port === "" ? matchRoute(routes, request, schemes) : findRoute(tcpKey);
+	return isOwnPath && (serving ?? route).key === route.key ? url : undefined;
 }
 
 /** Returns whether the route's options keep visitors from this path, with the rules of the options' templates. */

@@ -24,6 +24,8 @@ export interface ProbeRequest {
 	/** Header names are lowercase. */
 	readonly headers: Readonly<Record<string, string>>;
 	readonly timeoutMs: number;
+	/** The scheme, host and port that the headers claim. */
+	readonly origin: string;
 	/** The path as a visitor would type it, for messages. */
 	readonly displayPath: string;
 	/** The `displayPath` of the probe's first request, if this one follows a redirect. */
@@ -39,22 +41,26 @@ export function isProbed({ address }: Route, { problem, redirectTo }: Claim, opt
 
 /**
  * Builds the probe request for an instance. Returns undefined if the instance is not probed, or if it is critical,
- * because its address may then belong to another container. `visitorPath` may include a query string.
+ * because its address may then belong to another container. `redirect` is the address that a response has named.
  */
 export function probeRequest(
 	route: Route,
 	claim: Claim,
 	options: RouteOptions,
-	visitorPath = probedPath(route, options),
+	redirect?: URL,
 ): ProbeRequest | undefined {
 	const { instance } = claim;
 	const [endpoint] = selectInstances([withLinkAddress(instance)]).instances;
 	if (endpoint === undefined || !isProbed(route, claim, options)) return undefined;
 
+	const visitorPath = redirect ? redirect.pathname + redirect.search : probedPath(route, options);
+	const scheme = redirect?.protocol.slice(0, -1) ?? route.address.scheme;
+	const authority = redirect?.host ?? visitorHost(route);
+
 	const queryString = visitorPath.slice(withoutQuery(visitorPath).length);
 	const { path, prefix } = rewritePath(visitorPath, route.address.path, options);
 
-	const headers = visitorHeaders(route);
+	const headers = visitorHeaders(scheme, authority);
 	if (prefix !== "") headers.set("x-forwarded-prefix", prefix);
 	for (const { Name, Value } of options.requestHeaders ?? []) {
 		if (Value === "") headers.delete(Name);
@@ -70,6 +76,7 @@ export function probeRequest(
 		path: path + queryString,
 		headers: Object.fromEntries(headers),
 		timeoutMs: Math.min(probeTimeoutMs, 1_000 * (options.timeout ?? Infinity)),
+		origin: `${scheme}://${authority}`,
 		displayPath: withoutQuery(visitorPath),
 	};
 }
@@ -85,18 +92,17 @@ export const visitorHost = ({ address }: Route) => address.host.replace("*", "di
 /**
  * Returns the headers that an instance would receive with a visitor's request, including those that haproxy.ctmpl adds.
  */
-function visitorHeaders(route: Route): Map<string, string> {
-	const { address } = route;
-	const host = visitorHost(route);
+function visitorHeaders(scheme: string, authority: string): Map<string, string> {
+	const port = /:(\d+)$/.exec(authority)?.[1] ?? (scheme === "https" ? "443" : "80");
 
 	return new Map([
-		["host", host],
+		["host", authority],
 		["user-agent", "disco-probe"],
 		["accept", "*/*"],
 		["x-forwarded-for", clientAddress],
-		["x-forwarded-proto", address.scheme],
-		["x-forwarded-host", host],
-		["x-forwarded-port", address.scheme === "https" ? "443" : "80"],
+		["x-forwarded-proto", scheme],
+		["x-forwarded-host", authority],
+		["x-forwarded-port", port],
 		["x-real-ip", clientAddress],
 	]);
 }

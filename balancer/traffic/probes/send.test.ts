@@ -25,6 +25,7 @@ async function probe(server: Server, protocol: ProbeRequest["protocol"]): Promis
 		port,
 		protocol,
 		path: "/",
+		origin: "http://shop.test",
 		displayPath: "/",
 		headers: { host: "a.test" },
 		timeoutMs: 10_000,

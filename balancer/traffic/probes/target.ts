@@ -38,10 +38,10 @@ export function probeTarget(
 			const found = findInstance();
 			if (found === undefined) return undefined;
 
-			// Only the path comes from the redirect, so the request cannot go to any other address.
+			// Only the path and some headers come from the redirect, so the request cannot go to any other address.
 			const { route, claim, options } = found;
-			const path = redirectWithinRoute(location, from, route, options, currentRoute);
-			return path === undefined ? undefined : probeRequest(route, claim, options, path);
+			const url = redirectWithinRoute(location, from, route, options, currentRoute);
+			return url && probeRequest(route, claim, options, url);
 		},
 	};
 }
