@@ -24,7 +24,7 @@ export interface Coverage extends ImageVersion {
 	 */
 	readonly Settings: readonly string[];
 	readonly IsRollback: boolean;
-	/** The command's options that select the project's files, such as `-f` and its value. */
+	/** The command's options that select the project's files, such as `-f` and its value. Only 0.9.0 reads them. */
 	readonly FileOptions: readonly string[];
 	/** The options that only `disco deploy` has, such as `-build`. */
 	readonly DeployOptions: readonly string[];

@@ -38,7 +38,7 @@ export function findLeftBehind(
 }
 
 /** Returns whether a container has settings that the deployed machines have never had, so their files do not apply. */
-export function hasOwnSettings(coverage: Coverage, { Settings }: PlacedContainer): boolean {
+function hasOwnSettings(coverage: Coverage, { Settings }: PlacedContainer): boolean {
 	return Settings !== "" && !coverage.Settings.includes(Settings);
 }
 
