@@ -1,4 +1,4 @@
-import { describe } from "vitest";
+import { describe, expect } from "vitest";
 import { route } from "./cluster.ts";
 import { pinOutcomes } from "./outcomes.ts";
 import { good } from "./running-world.ts";
@@ -23,9 +23,10 @@ describe.each([
 		["after 50 s", 50_000],
 		["never", Infinity],
 	] as const)
-		scenario(`the site moves, and its certificate comes ${name}`, shape, (world) => {
+		scenario(`the site moves, and its certificate comes ${name}`, shape, async (world) => {
 			issueAfter(world, delayMs);
-			return world.deploy({ ...good(2), routes: [domain] });
+			await world.deploy({ ...good(2), routes: [domain] });
+			expect([world.versions(), world.works()]).toEqual([[delayMs === Infinity ? 1 : 2], true]);
 		});
 
 	scenario("the site lists both domains, and the certificate never comes", shape, (world) => {
