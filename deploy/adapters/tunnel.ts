@@ -24,8 +24,6 @@ import { rescueService } from "./rescue.ts";
 
 /** The version of the tunnel's protocol. Increase it whenever the command needs something new from `Tunnel`. */
 const protocolVersion = 3;
-/** The oldest version that `serveTunnel` accepts. It is the one that disco 0.5.0 uses. */
-const protocolVersionMin = 2;
 /** Both ends send an empty line this often, and give up after `silenceMs` without a line. */
 const heartbeatMs = 2_000;
 const silenceMs = 30_000;
@@ -113,8 +111,7 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
  * project's lock, and starts any service that was left stopped.
  */
 export async function serveTunnel(version: number, io: CommandIo): Promise<void> {
-	if (version < protocolVersionMin || version > protocolVersion)
-		throw deployError("the CLI and the container must run the same version of disco");
+	if (version !== protocolVersion) throw deployError("the CLI and the container must run the same version of disco");
 
 	const [client, maintenanceClient] = [toolClient("balancer", io), toolClient("registrator", io)];
 	const maintenance = new Maintenance(maintenanceClient);

@@ -2,6 +2,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/fake-random.ts";
 import { type Excuse, ExcuseCounts } from "../../test/support/excuses.ts";
 import { isExploring } from "../../test/support/long.ts";
+import { deployError } from "../errors.ts";
 import type { Report } from "../output.ts";
 import { describeShape, pinOutcomes } from "./outcomes.ts";
 import { pick, randomShape, type Shape, type Version } from "./shapes.ts";
@@ -561,15 +562,16 @@ test("a forced recreation does not prevent a rollback", async () => {
 	expect(world.versions()).toEqual([1]);
 });
 
-test.each([
-	[(world: World) => Object.assign(world.cluster, { isOutdated: true }), "upgrade disco on all machines"],
-	[(world: World) => Object.assign(world.dockers[0] ?? {}, { missingPaths: ["/srv/shop/uploads"] }), "does not exist"],
-])("the command refuses before any change (%#)", async (prepare, reason) => {
+test("the command refuses before any change if a mounted path is missing", async () => {
 	const world = await runningWorld({ hasUploads: true });
-	prepare(world);
+	Object.assign(world.dockers[0] ?? {}, { missingPaths: ["/srv/shop/uploads"] });
 
 	const report = await world.deploy({ number: 2, behaviour: "good" });
-	expect([report?.Outcome, report?.Text, world.versions()]).toEqual(["refused", expect.stringContaining(reason), [1]]);
+	expect([report?.Outcome, report?.Text, world.versions()]).toEqual([
+		"refused",
+		expect.stringContaining("does not exist"),
+		[1],
+	]);
 });
 
 test.each([
@@ -661,7 +663,10 @@ test.each([
 	expect((await world.deploy(third, { isRollback: true }))?.Text).toContain("The next rollback skips this release");
 
 	if (row.recovers) await setBehaviour([2, 3], "good");
-	if (row.isUnknown) world.cluster.hasStatus = false;
+	if (row.isUnknown)
+		world.cluster.listRoutes = () => {
+			throw deployError("no response");
+		};
 	if (row.deploys) {
 		expect((await world.deploy(third))?.Outcome).toBe("unchanged");
 		await setBehaviour([3], "never-listens");

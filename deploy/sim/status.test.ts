@@ -68,7 +68,6 @@ function failToRead(): never {
 }
 
 test.each([
-	["is missing, as in 0.7.0", { hasStatus: false }],
 	["does not list the route", { listRoutes: () => [] }],
 	["cannot be read", { listRoutes: failToRead }],
 ])("a status that %s is unknown", async (_name, change) => {

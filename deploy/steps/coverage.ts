@@ -25,13 +25,12 @@ export async function recordCoverage(
 	report: Report,
 	session: Session,
 ): Promise<Report> {
-	const [{ hasCoverage, nodes }] = plan.hosts;
+	const [{ nodes }] = plan.hosts;
 	const isSingleMachine = nodes.length <= 1 && Object.keys(session.journal.coverage).length === 0;
 	if (isSingleMachine) return report;
 
 	try {
-		// An older agent cannot read the record back, so a later command would take a catch-up for a new version.
-		if (hasCoverage) await store(plan, isRollback, session);
+		await store(plan, isRollback, session);
 
 		const sentence = describeLeftOut(await findLeftOut(plan, session));
 		return sentence === undefined ? report : { ...report, Text: `${report.Text} ${sentence}` };
@@ -97,7 +96,7 @@ async function findLeftOut(plan: Plan, session: Session): Promise<readonly Place
 }
 
 /**
- * Returns the containers of machines that do not report theirs, because they are off or have an older disco. They are
+ * Returns the containers of machines that do not report theirs, because they are off. They are
  * known from the last release, and from the routes that they share with the hosts.
  */
 async function guessContainers(

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import type { Session } from "../session.ts";
-import type { Baseline } from "./baseline.ts";
-import { rejectUnsafePlan, requireCurrentBalancers } from "./safety-checks.ts";
+import { rejectUnsafePlan } from "./safety-checks.ts";
 import type { Target } from "./target.ts";
 
 const disco = { Id: "disco" };
@@ -76,20 +75,4 @@ it.each([
 	["a database keeps its new image anyway", { previous: [running], dataPath: "/data", hasNewImage: true }],
 ])("accepts a plan if %s", async (_, change) => {
 	await expect(check(change)).resolves.toBeUndefined();
-});
-
-function checkBalancers(actions: readonly string[], Routes: readonly object[]) {
-	const Balancers = [
-		{ Node: "m1", Routes: [{ IsHeld: false }] },
-		{ Node: "m2", Routes },
-	];
-	const targets = actions.map((action) => ({ action }) as Target);
-	return () => requireCurrentBalancers(targets, { report: { Balancers } } as unknown as Baseline);
-}
-
-it("refuses to replace containers behind a balancer that cannot hold requests", () => {
-	expect(checkBalancers(["none", "stop-first"], [{}])).toThrow("on m2 is older");
-	expect(checkBalancers(["start-first"], [{ IsHeld: true }, {}])).toThrow("on m2 is older");
-	expect(checkBalancers(["none"], [{}])).not.toThrow();
-	expect(checkBalancers(["stop-first"], [{ IsHeld: true }])).not.toThrow();
 });
