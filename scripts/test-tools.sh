@@ -42,7 +42,7 @@ say() { printf 'tools: %s\n' "$*"; }
 packages=(
 	"dockerd docker.io" "docker docker.io" "haproxy haproxy" "dig dnsutils" "busybox busybox-static" "ip iproute2"
 	"iptables iptables" "nft nftables" "nsenter util-linux" "curl curl" "tar tar" "ps procps" "git git" "openssl openssl" "jq jq" "etcd etcd-server" "nginx nginx-light"
-	"dnsmasq dnsmasq-base" "pg_ctlcluster postgresql" "unbound unbound" "named bind9" "pebble pebble" "knotd knot" "gtlsclient ngtcp2-client"
+	"dnsmasq dnsmasq-base" "pg_ctlcluster postgresql" "sqlite3 sqlite3" "unbound unbound" "named bind9" "pebble pebble" "knotd knot" "gtlsclient ngtcp2-client"
 	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish" "sshd openssh-server" "age age"
 )
 if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry" "qemu-aarch64 qemu-user" "/usr/bin/flask python3-flask"); fi

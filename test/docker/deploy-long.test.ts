@@ -310,7 +310,7 @@ it(
 		await shop.deploy();
 
 		write("crashes");
-		expect(await shop.failToDeploy()).toMatch(/restoring shared-vpn-1.*restoring shared-web-1.*Rolled back/s);
+		expect(await shop.failToDeploy()).toMatch(/restoring shared-vpn-1.*moving shared-web-1.*Rolled back/s);
 		await (await visit(shop)).get("one");
 	},
 	timeoutMs,
