@@ -33,7 +33,8 @@ interface Upgrade {
 async function createImages(project: DeployProject): Promise<void> {
 	mkdirSync(join(project.directory, "gate"));
 	const base = (await project.docker("create", "busybox:static")).trim();
-	for (const format of [1, 2, 3]) await project.docker("commit", `--change=ENV FORMAT=${format}`, base, `${project.name}:${format}`);
+	for (const format of [1, 2, 3])
+		await project.docker("commit", `--change=ENV FORMAT=${format}`, base, `${project.name}:${format}`);
 	await project.docker("rm", base);
 }
 
@@ -115,7 +116,15 @@ it(
 			});
 		const query = (sql: string) => project.docker("exec", "postgres-db-1", "psql", "-U", "postgres", "-Atc", sql);
 
-		await project.docker("run", "--rm", `--volume=${project.directory}/data:/data`, "busybox:static", "chown", "node", "/data");
+		await project.docker(
+			"run",
+			"--rm",
+			`--volume=${project.directory}/data:/data`,
+			"busybox:static",
+			"chown",
+			"node",
+			"/data",
+		);
 		write("postgres:1", "small");
 		await project.deploy();
 		await eventually("the table", () => query(`create table orders as select generate_series(1, ${rowCount})`), 60_000);
@@ -138,7 +147,9 @@ it(
 		await gitea.stop();
 
 		const settings = readFileSync(join(data, "app.ini"), "utf8").replaceAll(data, "/data");
-		const inContainer = settings.replace(/^HTTP_ADDR.*/m, "HTTP_ADDR = 0.0.0.0").replace(/^HTTP_PORT.*/m, "HTTP_PORT = 5000");
+		const inContainer = settings
+			.replace(/^HTTP_ADDR.*/m, "HTTP_ADDR = 0.0.0.0")
+			.replace(/^HTTP_PORT.*/m, "HTTP_PORT = 5000");
 		writeFileSync(join(data, "app.ini"), inContainer);
 		writeFileSync(join(data, "format"), "1");
 
