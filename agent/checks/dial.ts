@@ -18,9 +18,11 @@ export function dial(
 	const { tls } = plan;
 
 	return new Promise((resolve, reject) => {
-		const socket =
+		const onClose = () => reject(new Error("the connection was closed"));
+		const onConnect = () => resolve(socket.off("close", onClose));
+		const socket: Socket =
 			tls === undefined
-				? connectTcp({ host, port, ...connectOptions(plan) }, () => resolve(socket))
+				? connectTcp({ host, port, ...connectOptions(plan) }, onConnect)
 				: connectTls(
 						{
 							host,
@@ -31,12 +33,12 @@ export function dial(
 							rejectUnauthorized: !tls.skipVerify,
 							...(tls.serverName === "" ? {} : { servername: tls.serverName }),
 						},
-						() => resolve(socket),
+						onConnect,
 					);
 
 		// This listener stays for the life of the socket, because a late error without a listener would crash the process.
 		socket.on("error", reject);
-		socket.on("close", () => reject(new Error("the connection was closed")));
+		socket.on("close", onClose);
 
 		const abort = () => socket.destroy(new Error("aborted"));
 		if (timeoutSignal.aborted) abort();

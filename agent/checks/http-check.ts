@@ -1,5 +1,6 @@
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
+import { connect, type TcpNetConnectOpts } from "node:net";
 import type { Duplex } from "node:stream";
 import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { errorMessage } from "../../lib/errors.ts";
@@ -16,7 +17,7 @@ import {
 	type TlsProbe,
 	timeoutMsDefault,
 } from "./plan.ts";
-import { createTailBuffer } from "./tail-buffer.ts";
+import { createTailBuffer, type TailBuffer } from "./tail-buffer.ts";
 
 /** The maximum number of redirects to follow, as in Go's client. */
 const redirectsMax = 10;
@@ -39,8 +40,19 @@ interface Hop {
 
 interface HopResult {
 	readonly response: IncomingMessage;
-	readonly body: AsyncIterable<unknown> | Iterable<unknown>;
+	readonly hasBody: boolean;
 }
+
+type HttpPlan = NonNullable<ProbePlan["http"]>;
+
+/** What all probes of a check have in common. */
+interface PreparedCheck {
+	readonly url: URL;
+	readonly redactedUrl: string;
+	readonly headers: Readonly<Record<string, string | string[]>>;
+}
+
+const preparedChecks = new WeakMap<HttpPlan, PreparedCheck>();
 
 /**
  * Reports 2xx as passing, 429 as warning, and any other status or error as critical. Follows redirects unless the check
@@ -68,16 +80,16 @@ async function runCheck(
 	let redirectUrl: URL | undefined;
 
 	try {
-		let hop: Hop = { url: parseCheckUrl(http.url), method, body: http.body };
+		let hop: Hop = { url: prepareCheck(http).url, method, body: http.body };
 		for (let redirects = 0; ; redirects++) {
 			lastUrl = hop.url;
-			const result = await send(hop, http, { signal: timeoutSignal, ...connectOptions(plan) }, agentTls);
+			const result = await send(hop, http, connectOptions(plan), timeoutSignal, agentTls);
 			redirectUrl = undefined;
 
 			const next = http.disableRedirects ? undefined : redirectRequest(hop, result.response);
-			if (next === undefined) return await readOutcome(plan, method, result);
+			if (next === undefined) return await readOutcome(plan, `${method} ${prepareCheck(http).redactedUrl}`, result);
 
-			result.response.resume();
+			result.response.socket.destroy();
 			if (redirects >= redirectsMax) throw new Error(`stopped after ${redirectsMax} redirects`);
 			hop = next;
 			redirectUrl = next.url;
@@ -107,13 +119,11 @@ function formatRequestError(url: URL | undefined, timeoutSignal: AbortSignal, er
 	return formatDialError("tcp", address, error);
 }
 
-/** Sends one request, and resolves as soon as the response headers have arrived. */
-function send(
-	hop: Hop,
-	http: NonNullable<ProbePlan["http"]>,
-	connectionOptions: { readonly signal: AbortSignal } & ReturnType<typeof connectOptions>,
-	agentTls: AgentTls | undefined,
-): Promise<HopResult> {
+/** Throws a `CheckUrlError` if the URL is invalid. */
+function prepareCheck(http: HttpPlan): PreparedCheck {
+	const known = preparedChecks.get(http);
+	if (known !== undefined) return known;
+
 	const headers: Record<string, string | string[]> = {
 		"User-Agent": "Consul Health Check",
 		Accept: "text/plain, text/*, */*",
@@ -124,37 +134,67 @@ function send(
 		if (existing !== undefined) delete headers[existing];
 		headers[name] = name.toLowerCase() === "host" ? (values[0] ?? "") : [...values];
 	}
+
+	const prepared = { url: parseCheckUrl(http.url), redactedUrl: hideAddressSecrets(http.url), headers };
+	preparedChecks.set(http, prepared);
+	return prepared;
+}
+
+/** Sends one request, and resolves as soon as the response headers have arrived. */
+function send(
+	hop: Hop,
+	http: HttpPlan,
+	connectionOptions: ReturnType<typeof connectOptions>,
+	signal: AbortSignal,
+	agentTls: AgentTls | undefined,
+): Promise<HopResult> {
+	const headers = { ...prepareCheck(http).headers };
 	if (hop.body !== "") headers["Content-Length"] = String(Buffer.byteLength(hop.body));
 
 	// Each probe opens a new connection, because it has to prove that one can be made.
-	const requestOptions = { method: hop.method, headers, agent: false, ...connectionOptions, ...lenientParser };
+	const requestOptions = { method: hop.method, headers, ...connectionOptions, ...lenientParser };
 	return new Promise((resolve, reject) => {
 		const request =
 			hop.url.protocol === "https:"
 				? httpsRequest(hop.url, {
 						...requestOptions,
+						agent: false,
 						...clientTls(agentTls),
 						rejectUnauthorized: !http.tlsSkipVerify,
 						...(http.tlsServerName === "" ? {} : { servername: http.tlsServerName }),
 					})
-				: httpRequest(hop.url, requestOptions);
+				: httpRequest(hop.url, {
+						...requestOptions,
+						// With `agent: false`, Node would build a whole pool for this one connection.
+						defaultPort: 80,
+						createConnection: (options) => {
+							const { host, port } = options as TcpNetConnectOpts;
+							return connect({ host, port, noDelay: true, ...connectionOptions });
+						},
+					});
 
+		const abort = () => request.destroy(new Error("aborted"));
+		if (signal.aborted) abort();
+		else signal.addEventListener("abort", abort, { once: true });
+
+		const onClose = () => reject(new Error("EOF"));
 		request.on("response", (response) => {
+			request.off("close", onClose);
 			// The connection may break after we stop reading. Without this listener, that error would crash the process.
 			response.on("error", () => {});
-			resolve({ response, body: response });
+			resolve({ response, hasBody: true });
 		});
 
 		// Node reports a 101 response, or a response to CONNECT, only through these two events.
 		const resolveWithoutBody = (response: IncomingMessage, socket: Duplex) => {
 			socket.on("error", () => {}).destroy();
-			resolve({ response, body: [] });
+			resolve({ response, hasBody: false });
 		};
 		request.on("upgrade", resolveWithoutBody);
 		request.on("connect", resolveWithoutBody);
 
 		request.on("error", reject);
-		request.on("close", () => reject(new Error("EOF")));
+		request.on("close", onClose);
 		request.end(hop.body);
 	});
 }
@@ -178,22 +218,30 @@ function redirectRequest(hop: Hop, response: IncomingMessage): Hop | undefined {
 }
 
 /** Reads the response body and builds the check's outcome from it and the status code. */
-async function readOutcome(plan: ProbePlan, method: string, { response, body }: HopResult): Promise<Outcome> {
+async function readOutcome(plan: ProbePlan, request: string, { response, hasBody }: HopResult): Promise<Outcome> {
 	const tail = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
-	try {
-		for await (const chunk of body) {
-			tail.write(chunk as Buffer);
-			// The status is known, so there is no need to read an endless body. Leaving the loop closes the connection.
-			if (tail.writtenBytes > bodySizeBytesMax) break;
-		}
-	} catch {
-		// As in Consul, the status code decides the outcome even if the body is cut off or takes too long.
-	}
+	if (hasBody) await readBody(response, tail);
 
 	const code = response.statusCode ?? 0;
-	const summary = `HTTP ${method} ${hideAddressSecrets(plan.http?.url ?? "")}: ${code} ${response.statusMessage ?? ""}`;
+	const summary = `HTTP ${request}: ${code} ${response.statusMessage ?? ""}`;
 	return {
 		status: code >= 200 && code <= 299 ? "passing" : code === 429 ? "warning" : "critical",
 		output: `${summary} Output: ${tail.text()}`,
 	};
+}
+
+/**
+ * Reads as much of the body as arrives, and closes the connection. As in Consul, the status code decides the outcome
+ * even if the body is cut off or takes too long.
+ */
+async function readBody(response: IncomingMessage, tail: TailBuffer): Promise<void> {
+	const { socket } = response;
+	response.on("data", (chunk: Buffer) => {
+		tail.write(chunk);
+		// The status is known, so there is no need to read an endless body.
+		if (tail.writtenBytes > bodySizeBytesMax) response.destroy();
+	});
+
+	if (!response.destroyed) await new Promise((resolve) => response.on("close", resolve));
+	socket.destroy();
 }

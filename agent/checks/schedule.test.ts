@@ -55,6 +55,19 @@ describe("check schedule", () => {
 		expect(new Set(seconds)).toEqual(new Set([5, 6, 7, 8, 9]));
 	});
 
+	it("starts probes that are due at about the same time together", async () => {
+		const { clock, schedule, probedAtMs } = setUp({ eagerStart: false });
+		for (let each = 0; each < 200; each++) {
+			const content = { checkId: `c${each}`, status: "critical" } as const;
+			schedule.start(plan({ content, intervalMs: 1_000 }), { restored: false });
+		}
+		await clock.advanceAsync(3_000);
+
+		const thirdSecond = probedAtMs.filter((ms) => ms > 2_000.5);
+		expect(thirdSecond.length).toBe(200);
+		expect(new Set(thirdSecond.map(Math.round)).size).toBeLessThanOrEqual(50);
+	});
+
 	it("gives every probe a signal of its own, so that nothing piles up on one", async () => {
 		const clock = new FakeClock();
 		const signals = new Set<AbortSignal>();

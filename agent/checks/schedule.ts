@@ -1,5 +1,6 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 import { Backoff } from "../../lib/async/backoff.ts";
+import { untilLastTickMs } from "../../lib/env/aligned-timers.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -74,6 +75,11 @@ const slowPoolFactor = 4;
 const slowFailuresMax = 5;
 /** The shortest interval. It prevents a busy loop if an interval of a few nanoseconds was configured by mistake. */
 const intervalMsMin = 100;
+/**
+ * Regular probes start at multiples of this interval, and so up to this much early. Probes that start together share
+ * the agent's wakeups, which cost about as much as a probe.
+ */
+const tickMs = 20;
 
 interface RunningCheck {
 	timer: Timer | undefined;
@@ -150,7 +156,8 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 			// be probed together.
 			const isFirstRegular = !isStaggered && pauseMs === intervalMs;
 			isStaggered ||= isFirstRegular;
-			scheduleNext(isFirstRegular ? pauseMs * (0.5 + random.next() / 2) : pauseMs);
+			const delayMs = isFirstRegular ? pauseMs * (0.5 + random.next() / 2) : pauseMs;
+			scheduleNext(pauseMs === intervalMs ? untilLastTickMs(tickMs, delayMs, clock) : delayMs);
 		};
 
 		const scheduleNext = (delayMs: number) => {
