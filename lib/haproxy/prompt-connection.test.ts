@@ -36,6 +36,11 @@ it("keeps one connection until it is closed, and waits for the whole prompt", as
 	expect(await connection.ask("c")).toBe("c > 2\n\n");
 });
 
+it("does not take the reply to `prompt` for that of the first command", async () => {
+	const { connection } = await connectTo((socket, command) => setTimeout(() => socket.write(`${command}\n> `), 20));
+	expect(await connection.ask("a")).toBe("a\n");
+});
+
 it("fails for a reply that is cut off, and does not continue on another connection", async () => {
 	const { connection } = await connectTo((socket) => socket.end("1\n# be_id\n"));
 

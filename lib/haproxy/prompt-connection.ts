@@ -33,11 +33,9 @@ export class PromptConnection {
 		if (Buffer.byteLength(command) > commandBytesMax)
 			throw commandError(command, "HAPROXY_ANSWER", "the command is too long");
 
-		if (this.#socket === undefined) {
-			this.#socket = this.#open();
-			await this.#exchange(this.#socket, "prompt", command);
-		}
-		return this.#exchange(this.#socket, command, command);
+		const isFirst = this.#socket === undefined;
+		this.#socket ??= this.#open();
+		return this.#exchange(this.#socket, command, { isFirst });
 	}
 
 	/** Closes the connection. The next command opens a new one. */
@@ -56,8 +54,8 @@ export class PromptConnection {
 		return socket;
 	}
 
-	/** Sends `line` and returns the reply without the prompt. Errors quote `command`. */
-	#exchange(socket: Socket, line: string, command: string): Promise<string> {
+	/** Sends a command, and returns its reply without the prompt. `isFirst` also turns on the interactive mode. */
+	#exchange(socket: Socket, command: string, { isFirst }: { readonly isFirst: boolean }): Promise<string> {
 		return new Promise((resolve, reject) => {
 			let reply = "";
 			// The reply's last characters are kept apart, so that a long reply is not copied for each piece.
@@ -86,12 +84,17 @@ export class PromptConnection {
 						return fail("HAPROXY_ANSWER", `the reply is longer than ${replyBytesMax} bytes`);
 					if (ending !== `\n${prompt}`) return;
 
+					// The command `prompt` has its own reply, which is only the prompt.
+					const start = isFirst ? reply.indexOf(prompt) + prompt.length : 0;
+					if (start === reply.length) return;
+
 					finish();
-					resolve(reply.slice(0, -prompt.length));
+					resolve(reply.slice(start, -prompt.length));
 				},
 				onLost: (reason, cause) => fail("HAPROXY_UNREACHABLE", reason, cause),
 			};
-			socket.write(`${line}\n`);
+			// The first command does not wait for the interactive mode, which saves a round trip.
+			socket.write(`${isFirst ? "prompt\n" : ""}${command}\n`);
 		});
 	}
 }

@@ -316,3 +316,20 @@ it("never empties a backend while two processes take turns in accepting connecti
 	await target.close();
 	expect(wasEmptied).toBe(false);
 });
+
+it("polls once per interval, although timers fire early", async () => {
+	const clock = new FakeClock();
+	const after = clock.after.bind(clock);
+	vi.spyOn(clock, "after").mockImplementation((delayMs, callback) => after(Math.max(1, delayMs - 1), callback));
+	const model = createModel();
+	const disconnect = vi.fn();
+
+	const ask = async (command: string) => model.ask(command);
+	const settings = { socket: "s", clock, log: silentLogger, pollMs: 1_000, canReload: true };
+	const target = createTarget({ ...settings, ask, disconnect, goals: () => new Map() });
+	target.start();
+	for (let step = 0; step < 5; step++) await clock.advanceAsync(500);
+	await target.close();
+
+	expect(disconnect).toHaveBeenCalledTimes(3);
+});

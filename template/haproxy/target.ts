@@ -190,8 +190,11 @@ class PolledTarget implements Target {
 			if (this.#isClosed || hasWorkNow || this.#syncs.length > 0) continue;
 
 			this.#pauseAbort = new AbortController();
-			if (idle === undefined) await pause(pauseMs, clock, this.#pauseAbort.signal);
-			else {
+			if (idle === undefined) {
+				await pause(pauseMs, clock, this.#pauseAbort.signal);
+				// A timer can fire slightly early. Its pass must count as the poll, or another one would follow at once.
+				if (!this.#pauseAbort.signal.aborted) this.#nextPollAtMs = Number.NEGATIVE_INFINITY;
+			} else {
 				// A manual change of a server causes no event.
 				const dueInMs = untilNextTickMs(idle.pollMs, clock);
 				await idle.activity.pause(pauseMs, this.#pauseAbort.signal, { dueInMs });
@@ -375,7 +378,8 @@ class PolledTarget implements Target {
 	wake(backend?: string): void {
 		if (backend === undefined) this.#isPassDue = true;
 		else this.#dirty.add(backend);
-		this.#pauseAbort.abort();
+		// Without a reason, Node would create an error with a stack trace.
+		this.#pauseAbort.abort("woken");
 	}
 
 	async sync(): Promise<void> {
