@@ -100,11 +100,10 @@ export function assignUniqueNames(rule: NameRule, entries: readonly NameRequest[
 
 	const preferred = entries.map(({ name }) => toSafeName(rule, name));
 	// Entries with a lower rank choose their names first.
-	const rank = (at: number) => {
-		const name = entries[at]?.name ?? "";
+	const ranks = entries.map(({ name }, at) => {
 		if (preferred[at] !== name) return 2;
 		return name === name.toLowerCase() ? 0 : 1;
-	};
+	});
 
 	const taken = new Set<string>();
 	const tryClaim = (name: string) => {
@@ -115,7 +114,7 @@ export function assignUniqueNames(rule: NameRule, entries: readonly NameRequest[
 	};
 
 	const assigned: AssignedName[] = [];
-	const order = entries.map((_, at) => at).sort((a, b) => rank(a) - rank(b) || a - b);
+	const order = entries.map((_, at) => at).sort((a, b) => (ranks[a] ?? 0) - (ranks[b] ?? 0) || a - b);
 	for (const at of order) {
 		const { name, distinction = "" } = entries[at] as NameRequest;
 		let safe = preferred[at] ?? "";
