@@ -110,7 +110,9 @@ function formatCodes(problems: readonly Problem[], width: number): string {
 function formatNextStep({ Leader }: VerdictOverview, problems: readonly Problem[]): string {
 	if (problems.length === 0) return "";
 
-	const serviceProblem = problems.find(({ Code }) => Code === "service-down" || Code === "service-degraded");
+	const serviceProblem = problems.find(({ Code }) =>
+		["service-down", "service-degraded", "service-starting"].includes(Code),
+	);
 	// Ignore a service's advice if there is no leader, because nothing about the service can then be read or fixed.
 	const serviceCommand = Leader === "" ? undefined : serviceProblem?.Advice;
 	const generalCommand = problems.every(({ Code }) => routeCodes.includes(Code)) ? "disco routes" : "disco doctor";
