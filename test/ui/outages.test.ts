@@ -85,6 +85,32 @@ it("keeps the outage of a killed leader in the history after it has returned", a
 	await ui.leave();
 }, 240_000);
 
+it("keeps an instance's earlier bars after its client has left and returned", async ({ onTestFinished }) => {
+	const args = [`-retry-join=${second.host}`, `-data-dir=${join(dir, "client")}`];
+	const agent = new ClusterAgent("c1", `${network}.4`, args);
+	const registered = (count: number) =>
+		eventually(`${count} instances`, async () => (await second.client.catalog.service("job")).value.length === count);
+	onTestFinished(async () => {
+		await agent.client.agent.leave();
+		agent.client.close();
+		await agent.end("SIGKILL");
+		await registered(0);
+	});
+
+	agent.start();
+	await eventually("the client's leader", () => agent.client.status.leader());
+	await agent.client.agent.registerService({ Name: "job", Check: { TTL: "1h", Status: "passing" } });
+	await registered(1);
+	await agent.client.agent.leave();
+	await agent.end("SIGTERM");
+	await registered(0);
+	agent.start();
+
+	const page = await ui.open("dc1/services/job");
+	await row(page, /job.*Healthy from.*Not registered from.*Healthy for.*after a gap/).waitFor();
+	await ui.leave();
+}, 120_000);
+
 it("shows nothing in green while the agent is frozen", async () => {
 	const page = await ui.open("dc1/services/web");
 	await page.getByText("2 of 2 healthy").waitFor();
