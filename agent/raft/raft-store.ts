@@ -433,7 +433,7 @@ async function readStoredSnapshot({ disk, dir }: StoreOptions, index: number): P
 }
 
 /** Writes a snapshot like `writeSnapshot`, with Raft's own fields in front of the state. */
-export async function writeStoredSnapshot(
+async function writeStoredSnapshot(
 	disk: Disk,
 	path: string,
 	head: SnapshotHead,

@@ -30,7 +30,7 @@ class Recorder implements StateMachine<string> {
 
 // A `Recorder` that copies its state when `snapshot` is called, as `StateMachine` requires. The base class's generator
 // would copy it only when the first piece is read.
-export class Machine extends Recorder {
+class Machine extends Recorder {
 	override snapshot(): Generator<Uint8Array> {
 		const frozen = new Recorder();
 		frozen.applied = new Map(this.applied);
