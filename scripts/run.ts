@@ -23,6 +23,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 		mission: script("bench/mission/main.ts", "from Docker's event to HAProxy, compared with Consul and its tools"),
 		agent: script("bench/main.ts", "HTTP, DNS, memory and templates, compared with Consul and consul-template"),
 		cluster: script("bench/cluster.ts", "three servers and a client agent, compared with Consul"),
+		wide: script("bench/wide/main.ts", "each function, command and kind of check at two sizes, worst first"),
 		checks: script("bench/checks.ts", "10,000 health checks at one agent"),
 		overload: script("bench/overload.ts", "a cluster under ten times the load that it can handle"),
 		"large-inputs": script("bench/large-inputs.ts", "the largest requests that a server accepts"),
