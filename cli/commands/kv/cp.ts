@@ -61,7 +61,7 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 
 				const wasCopiedAtomically = pairs.length > 1 && (await copyAtomically(client, { from, to, move, force }));
 				if (wasCopiedAtomically) {
-					for (const pair of pairs) io.stdout(formatResultLine(move, pair.Key, destinationKey(pair)));
+					io.stdout(pairs.map((pair) => formatResultLine(move, pair.Key, destinationKey(pair))).join(""));
 					return 0;
 				}
 

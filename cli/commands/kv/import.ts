@@ -40,31 +40,74 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 
 		return withClient(values, io, async (client) => {
 			if (await importAtomically(client, entries)) {
-				for (const { key } of entries) io.stdout(`Written: ${key}\n`);
+				io.stdout(writtenLines(entries));
 				return 0;
 			}
 
-			// Fall back to writing the keys one by one.
 			await precheckRiskyEntries(client, entries);
-			const progress = createProgress("keys written", entries.length);
-
-			for (const [index, { key, flags, value }] of entries.entries()) {
-				await client.kv.put(key, value, { flags }).catch((error: unknown) => {
-					progress.end();
-					throw importError(
-						key,
-						error,
-						index === 0 ? "nothing was written" : `${index} of ${entries.length} keys were written`,
-					);
-				});
-				io.stdout(`Written: ${key}\n`);
-				progress.add(1);
-			}
-			progress.end();
+			await importInSteps(client, entries, io);
 			return 0;
 		});
 	},
 });
+
+function writtenLines(entries: readonly KvEntry[]): string {
+	return entries.map(({ key }) => `Written: ${key}\n`).join("");
+}
+
+/** Writes the keys in order: each batch at once if the agent accepts that, and otherwise key by key. */
+async function importInSteps(client: Client, entries: readonly KvEntry[], io: CommandIo): Promise<void> {
+	const progress = createProgress("keys written", entries.length);
+	let writtenCount = 0;
+	const confirm = (written: readonly KvEntry[]) => {
+		io.stdout(writtenLines(written));
+		progress.add(written.length);
+		writtenCount += written.length;
+	};
+
+	const fail = (what: string) => (error: unknown) => {
+		const note = writtenCount === 0 ? "nothing was written" : `${writtenCount} of ${entries.length} keys were written`;
+		throw importError(what, error, note);
+	};
+
+	try {
+		for (const batch of splitIntoBatches(entries)) {
+			const failBatch = fail(`${batch.length} keys, beginning with ${JSON.stringify(batch[0]?.key)}`);
+			if (await importAtomically(client, batch).catch(failBatch)) {
+				confirm(batch);
+				continue;
+			}
+
+			for (const entry of batch) {
+				const { key, value, flags } = entry;
+				await client.kv.put(key, value, { flags }).catch(fail(`key ${JSON.stringify(key)}`));
+				confirm([entry]);
+			}
+		}
+	} finally {
+		progress.end();
+	}
+}
+
+/** A batch stays well below the limits of an atomic import, so that it also fits with the agent's overhead. */
+const batchEntriesMax = 1_024;
+const batchBytesMax = 512 * 1024;
+
+function* splitIntoBatches(entries: readonly KvEntry[]): Generator<readonly KvEntry[]> {
+	let batch: KvEntry[] = [];
+	let batchBytes = 0;
+	for (const entry of entries) {
+		const entryBytes = Buffer.byteLength(entry.key) + entry.value.length;
+		if (batch.length === batchEntriesMax || batchBytes + entryBytes > batchBytesMax) {
+			yield batch;
+			batch = [];
+			batchBytes = 0;
+		}
+		batch.push(entry);
+		batchBytes += entryBytes;
+	}
+	yield batch;
+}
 
 async function readEntries(dataArgument: string, format: string, io: CommandIo): Promise<readonly KvEntry[]> {
 	if (format === "env") return (await import("./env-entries.ts")).readEnvEntries(dataArgument, io);
@@ -84,7 +127,7 @@ async function readEntries(dataArgument: string, format: string, io: CommandIo):
 }
 
 /**
- * Writes all keys atomically. Returns false if the caller should write them one by one instead: if there are fewer than
+ * Writes all keys atomically. Returns false if the caller should write them in steps instead: if there are fewer than
  * two, the agent is Consul, the data is too large, or the agent rejects an entry.
  */
 async function importAtomically(client: Client, entries: readonly KvEntry[]): Promise<boolean> {
@@ -124,15 +167,13 @@ async function precheckRiskyEntries(client: Client, entries: readonly KvEntry[])
 	const unprintable = entries.find(({ key }) => /\p{Cc}/u.test(key));
 	for (const { key, value } of new Set([largest, ...(unprintable === undefined ? [] : [unprintable])])) {
 		await client.kv.put(key, value, { cas: impossibleIndex }).catch((error: unknown) => {
-			throw importError(key, error, "nothing was written");
+			throw importError(`key ${JSON.stringify(key)}`, error, "nothing was written");
 		});
 	}
 }
 
-function importError(key: string, error: unknown, progressNote: string): DiscoError {
-	return new DiscoError(
-		"KV_IMPORT_STOPPED",
-		`failed to write key ${JSON.stringify(key)}: ${messageWithAdvice(error)}; ${progressNote}`,
-		{ cause: error },
-	);
+function importError(what: string, error: unknown, progressNote: string): DiscoError {
+	return new DiscoError("KV_IMPORT_STOPPED", `failed to write ${what}: ${messageWithAdvice(error)}; ${progressNote}`, {
+		cause: error,
+	});
 }
