@@ -67,6 +67,19 @@ const fastifyExtras = {
 	},
 };
 
+/**
+ * Leaves out the package with which Handlebars would track the origin of each piece of code for a source map. Without
+ * it, Handlebars joins plain strings.
+ */
+const handlebarsExtras = {
+	name: "handlebars-extras",
+	setup(bundle) {
+		bundle.onResolve({ filter: /^source-map$/ }, ({ importer, path }) =>
+			/node_modules[\\/]handlebars[\\/]/.test(importer) ? { path, namespace: "left-out" } : undefined,
+		);
+	},
+};
+
 const common = {
 	outdir: "dist",
 	write: false,
@@ -146,7 +159,7 @@ async function buildProgram(name, entry) {
 		entryPoints: { [name]: entry },
 		splitting: splitPrograms.has(name),
 		chunkNames: `${name}.[name]-[hash]`,
-		plugins: [dockerodeExtras, fastifyExtras],
+		plugins: [dockerodeExtras, fastifyExtras, handlebarsExtras],
 	});
 
 	const parts = await Promise.all(

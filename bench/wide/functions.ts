@@ -143,9 +143,9 @@ function renderRow(name: string, data: DataSet, go: (site: Site) => string, hand
 const readRow = (data: DataSet, call: string, field: string) =>
 	renderRow(call.replace(/ .*/, ""), data, () => `{{ range ${call} }}{{ .${field} }}\n{{ end }}`);
 
-const longTemplate = (condition: string) => (site: Site) =>
-	generate(site, (word) => `${word} {{toUpper "${word}"}} ${condition}\n`).join("");
-const longGoTemplate = longTemplate('{{if (env "HOME")}}on{{end}}');
+const longTemplate = (open: string, close: string) => (site: Site) =>
+	generate(site, (word) => `{{toUpper "${word}"}} {{${open} (env "HOME")}}${word}{{${close}}}\n`).join("");
+const longGoTemplate = longTemplate("if", "end");
 const lines: DataSet = { size: 500 };
 
 export const functionRows: readonly Row[] = [
@@ -158,7 +158,7 @@ export const functionRows: readonly Row[] = [
 	renderRow("nginxServers", catalog, () => '{{ nginxServers "api" }}'),
 	renderRow("haproxyServers", catalog, () => 'backend api\n{{ haproxyServers "api" }}'),
 	renderRow("Go template with many lines", lines, longGoTemplate),
-	renderRow("Handlebars with many lines", lines, longGoTemplate, longTemplate('{{#if (env "HOME")}}on{{/if}}')),
+	renderRow("Handlebars with many lines", lines, longGoTemplate, longTemplate("#if", "/if")),
 	renderRow(
 		"Handlebars over keys",
 		keys,

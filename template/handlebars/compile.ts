@@ -25,6 +25,27 @@ export interface ParsedTemplate {
 	readonly program: hbs.AST.Program;
 }
 
+/** The compiler's extension point, which the types of Handlebars do not describe. */
+type WithCompiler = typeof Handlebars & { JavaScriptCompiler: new () => object };
+
+/**
+ * Compiles every block by itself. Handlebars would compare each block with all earlier ones to share the code of equal
+ * blocks, which takes quadratic time, and makes an error in the second block name the line of the first.
+ */
+class BlockCompiler extends (Handlebars as WithCompiler).JavaScriptCompiler {
+	/** The class that compiles the inner blocks. */
+	readonly compiler = BlockCompiler;
+
+	matchExistingProgram(): undefined {
+		return undefined;
+	}
+}
+
+/** Returns an instance of Handlebars that has its own helpers and partials. */
+export function createEngine(): typeof Handlebars {
+	return Object.assign(Handlebars.create(), { JavaScriptCompiler: BlockCompiler });
+}
+
 /** Parses a template, and leaves the trimming of white space to the compiler. Error: `TEMPLATE_PARSE`. */
 export function parse(name: string, text: string): ParsedTemplate {
 	try {
@@ -48,7 +69,7 @@ export function compile(
 	try {
 		// We precompile and evaluate the code ourselves, because `engine.compile` would not report errors until the first
 		// rendering. The cast is safe, because `precompile` returns a string unless the `srcName` option is set.
-		const code = Handlebars.precompile(program, options) as unknown as string;
+		const code = engine.precompile(program, options) as unknown as string;
 		return engine.template(withMissingListener(runInThisContext(`(${code})`) as Specification, onMissing));
 	} catch (error) {
 		// Some of Go's syntax, such as `{{range x}}`, is parsed as a call of an unknown helper.

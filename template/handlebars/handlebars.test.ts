@@ -266,3 +266,7 @@ describe("a syntax error", () => {
 		await expect(render("{{> broken}}")).rejects.toThrow('partial "broken": parse: template: :2: {{#if}} is never');
 	});
 });
+
+it("names the line of a failing block, although an earlier block is the same", async () => {
+	await expect(render('{{#if 0}}{{parseInt "x"}}{{/if}}\n{{#if 1}}{{parseInt "x"}}{{/if}}')).rejects.toThrow(":2:");
+});

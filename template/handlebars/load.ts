@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import Handlebars from "handlebars";
+import type Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, preloadFunctions } from "../functions/index.ts";
@@ -10,7 +10,7 @@ import { createRecorder, type RenderingDependencies } from "../render/recorder.t
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
 import { findCallMistakes } from "./call-mistakes.ts";
-import { compile, errorLineNumber, mistakeError, parse, partialNames } from "./compile.ts";
+import { compile, createEngine, errorLineNumber, mistakeError, parse, partialNames } from "./compile.ts";
 import { blockHelpers, functionHelpers, HelperError, type LoopBudget, logHelper, scratchHelpers } from "./helpers.ts";
 import { iterationsMax, recordFields, toPlainValue } from "./plain.ts";
 
@@ -39,7 +39,7 @@ export async function loadHandlebarsTemplate(
 		);
 	}
 
-	const engine = Handlebars.create();
+	const engine = createEngine();
 	const partials = collectPartials(name, text, config);
 	const combinedText = [text, ...Object.values(partials)].join("\n");
 	await preloadFunctions(combinedText);
