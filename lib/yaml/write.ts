@@ -21,7 +21,7 @@ export function writeYaml(value: YamlOutput): string {
 	const output = new Output();
 	// The top-level node has no parent. A negative parent indentation makes its entries start at column 0.
 	new Writer(output).writeNode(value, -indentStep, "inline");
-	return output.text.endsWith("\n") ? output.text : `${output.text}\n`;
+	return output.endsWithBreak ? output.text : `${output.text}\n`;
 }
 
 /** Keys that are longer than this, or contain line breaks, must use the explicit form `? key`. */
@@ -100,8 +100,7 @@ class Writer {
 function isSimpleKey(key: YamlOutput): boolean {
 	if (key instanceof Uint8Array) return base64Lines(key).length + "!!binary".length <= simpleKeyBytesMax;
 	return (
-		typeof key !== "string" ||
-		(!/[\n\r\u0085\u2028\u2029]/.test(key) && new TextEncoder().encode(key).length <= simpleKeyBytesMax)
+		typeof key !== "string" || (!/[\n\r\u0085\u2028\u2029]/.test(key) && Buffer.byteLength(key) <= simpleKeyBytesMax)
 	);
 }
 
@@ -111,21 +110,28 @@ function base64Lines(bytes: Uint8Array): string {
 	return text.length < 70 ? text : text.replace(/.{1,70}/g, "$&\n");
 }
 
+const surrogatePairs = /[\ud800-\udbff][\udc00-\udfff]/g;
+
 /** The text written so far, and the length of its last line. */
 class Output {
 	text = "";
 	column = 0;
+	/** Kept separately, because reading from a text that was built with `+=` copies all of it. */
+	endsWithBreak = false;
 
 	append(text: string): void {
+		if (text === "") return;
 		this.text += text;
 		const lineStart = text.lastIndexOf("\n") + 1;
-		const length = [...text.slice(lineStart)].length;
+		const length = text.slice(lineStart).replace(surrogatePairs, " ").length;
+		this.endsWithBreak = lineStart === text.length;
 		this.column = lineStart === 0 ? this.column + length : length;
 	}
 
 	/** Starts a new line, unless a block scalar has just ended the last one. */
 	startLine(indent: number): void {
-		if (!this.text.endsWith("\n")) this.text += "\n";
+		if (!this.endsWithBreak) this.text += "\n";
+		this.endsWithBreak = indent === 0;
 		this.text += " ".repeat(indent);
 		this.column = indent;
 	}
