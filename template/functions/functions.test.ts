@@ -36,6 +36,37 @@ async function render(text: string, data: Readonly<Record<string, unknown>> = {}
 	return { text: template.execute({ functions, missingKey: "zero", data: null }), missing, warnings };
 }
 
+describe("collections", () => {
+	// consul-template prints the same.
+	it.each([
+		['{{ scratch.MapSet "m" "a" 1 }}{{ $m := scratch.Get "m" }}{{ scratch.MapSet "m" "b" 2 }}{{ $m }}', "map[a:1 b:2]"],
+		['{{ $m := sprig_dict }}{{ scratch.Set "m" $m }}{{ scratch.MapSet "m" "a" 1 }}{{ $m }}', "map[a:1]"],
+		[
+			'{{ scratch.MapSet "m" "a" 1 }}{{ $all := scratch.MapValues "m" }}{{ scratch.MapSet "m" "b" 2 }}{{ $all }}',
+			"[1]",
+		],
+		[
+			'{{ scratch.MapSet "m" "a" 1 }}{{ range $k, $_ := scratch.Get "m" }}{{ scratch.MapSet "m" "b" 2 }}{{ $k }}{{ end }}',
+			"a",
+		],
+		[
+			"{{ $l := sprig_list 2 1 }}{{ sprig_reverse $l }}{{ sprig_sortAlpha $l }}{{ sprig_append $l $l }}{{ $l }}",
+			"[1 2][1 2][2 1 [2 1]][2 1]",
+		],
+		[
+			'{{ $l := split "," "b,a" }}{{ sprig_reverse $l }}{{ sprig_concat $l (sprig_list $l) }}{{ $l }}',
+			"[a b][b a [b a]][b a]",
+		],
+		[
+			'{{ sprig_list 1 "1" 1 1.0 (sprig_list 1) (sprig_list "1") (sprig_list 1) | sprig_uniq | toJSON }}',
+			'[1,"1",1,[1],["1"]]',
+		],
+		[String.raw`{{ parseJSON "[0,-0,{\"a\":1,\"b\":2},{\"b\":2,\"a\":1}]" | sprig_uniq }}`, "[0 map[a:1 b:2]]"],
+	])("%s", async (template, expected) => {
+		expect((await render(template)).text).toBe(expected);
+	});
+});
+
 describe("functions", () => {
 	it.each([
 		// text

@@ -66,25 +66,36 @@ function quote(value: GoValue): string {
 	return `%!q(${typeName(value)}=${numberValue(value) ?? String(value)})`;
 }
 
-/**
- * Merges two maps recursively. If both have a key whose values are not both maps, `choose` returns the value to keep.
- */
-export function mergeMaps(
+type Choose = (existing: GoValue, incoming: GoValue) => GoValue;
+
+function mergeMaps(
 	destination: ReadonlyMap<string, GoValue>,
 	source: ReadonlyMap<string, GoValue>,
-	choose: (existing: GoValue, incoming: GoValue) => GoValue,
+	choose: Choose,
 ): Map<string, GoValue> {
-	const merged = new Map(destination);
+	return mergeInto(new Map(destination), source, choose);
+}
+
+/**
+ * Merges `source` into `destination` recursively, and returns `destination`. Inner maps are replaced, not changed. If
+ * both have a key whose values are not both maps, `choose` returns the value to keep.
+ */
+export function mergeInto(
+	destination: Map<string, GoValue>,
+	source: ReadonlyMap<string, GoValue>,
+	choose: Choose,
+): Map<string, GoValue> {
 	for (const [key, value] of source) {
-		if (!merged.has(key)) {
-			merged.set(key, value);
+		if (!destination.has(key)) {
+			destination.set(key, value);
 			continue;
 		}
 
-		const existing = merged.get(key);
-		const [existingMap, incomingMap] = [textMap(existing), textMap(value)];
+		const existing = destination.get(key);
+		const existingMap = textMap(existing);
+		const incomingMap = textMap(value);
 		const areBothMaps = existingMap !== undefined && incomingMap !== undefined;
-		merged.set(key, areBothMaps ? mergeMaps(existingMap, incomingMap, choose) : choose(existing, value));
+		destination.set(key, areBothMaps ? mergeMaps(existingMap, incomingMap, choose) : choose(existing, value));
 	}
-	return merged;
+	return destination;
 }

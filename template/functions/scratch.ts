@@ -1,6 +1,6 @@
-import { type GoValue, goFunc, goMethod, structType } from "../gotmpl/index.ts";
+import { type GoValue, goFunc, goMethod, rawOf, structType } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
-import { compareKeys } from "./values.ts";
+import { sortedMapEntries, typeName } from "./values.ts";
 
 /**
  * The key-value store behind `scratch`, which lasts for one execution of a template. Templates call the methods of
@@ -41,22 +41,23 @@ export function scratchFunctions(context: FunctionContext): FunctionFamily {
 
 /**
  * Sets `mapKey` in the map that is stored under `key`, and creates the map if it is missing. Throws if the stored value
- * is not a map.
+ * is not a map. As in consul-template, the map changes in place, so an earlier result of `Get` has the new entry too.
  */
 export function mapSet(store: Store, key: string, mapKey: string, value: GoValue): string {
-	const map = innerMap(store, key);
-	store.set(key, new Map([...(map ?? []), [mapKey, value]]));
+	const map = innerMap(store, key) ?? new Map<string, GoValue>();
+	store.set(key, map.set(mapKey, value));
 	return "";
 }
 
 /** Returns the values of the map that is stored under `key`, in the order of its keys. */
 export function mapValues(store: Store, key: string): GoValue[] {
-	const map = innerMap(store, key) ?? new Map<string, GoValue>();
-	return [...map].sort(([a], [b]) => compareKeys(a, b)).map(([, value]) => value);
+	return (sortedMapEntries(innerMap(store, key)) ?? []).map((entry) => entry[1]);
 }
 
-function innerMap(store: Store, key: string): ReadonlyMap<string, GoValue> | undefined {
+function innerMap(store: Store, key: string): Map<string, GoValue> | undefined {
 	const value = store.get(key);
-	if (value === undefined || value instanceof Map) return value;
+	const raw = rawOf(value);
+	if (value === undefined || (raw instanceof Map && typeName(value) === "map[string]interface {}"))
+		return raw as Map<string, GoValue> | undefined;
 	throw new Error(`"${key}" is not a map`);
 }

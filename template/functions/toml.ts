@@ -64,7 +64,7 @@ function withoutNil(members: Members): Members {
 }
 
 function isTable(value: GoValue): boolean {
-	return tableMembers(value) !== undefined;
+	return structTypeOf(value) !== undefined || kindOf(value) === "map";
 }
 
 function isTableList(value: GoValue): boolean {

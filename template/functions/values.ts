@@ -1,21 +1,29 @@
 /** Helpers that read template values of any Go type, for functions that accept arbitrary values. */
-import { compareUtf8 } from "../../lib/json/index.ts";
 import {
+	anyType,
 	type GoType,
 	type GoValue,
 	goValue,
 	isInteger,
 	type MapType,
+	rawOf,
 	type SliceType,
+	sortedEntries,
+	stringType,
 	Typed,
 	typeOf,
 } from "../gotmpl/index.ts";
 
 /** Returns the elements of a slice; undefined for anything else. */
-export function sliceElements(value: GoValue): GoValue[] | undefined {
+export function sliceElements(value: GoValue): readonly GoValue[] | undefined {
 	const type = sliceTypeOf(value);
 	if (type === undefined) return undefined;
-	return (rawArray(value) ?? []).map((raw) => goValue(type.elem, raw));
+
+	// Lists never change, and these elements are their own values unless one is missing, so they need no copy.
+	const items = rawArray(value) ?? [];
+	const needsNoWrapping = type.elem === anyType || (type.elem === stringType && !items.includes(null));
+	if (needsNoWrapping && !items.includes(undefined)) return items as readonly GoValue[];
+	return items.map((raw) => goValue(type.elem, raw));
 }
 
 /** Returns the slice type of a value, including named ones such as service tags; undefined for anything else. */
@@ -32,39 +40,21 @@ function rawArray(value: GoValue): readonly unknown[] | undefined {
  * Returns the entries of a map in the sorted order in which Go templates iterate over them; undefined for anything
  * else.
  */
-export function sortedMapEntries(value: GoValue): Entry[] | undefined {
-	const type = typeOf(value);
-	if (type?.kind !== "map") return undefined;
-	return [...rawEntries(value)].map((raw) => toEntry(type, raw)).sort(compareEntries);
+export function sortedMapEntries(value: GoValue): [key: GoValue, value: GoValue][] | undefined {
+	return mapTypeOf(value) === undefined ? undefined : sortedEntries(value);
 }
 
-type Entry = [key: GoValue, value: GoValue];
-
-function rawEntries(map: GoValue): Iterable<[unknown, unknown]> {
-	const raw = map instanceof Typed ? map.raw : map;
-	return raw instanceof Map ? raw : Object.entries((raw ?? {}) as Readonly<Record<string, unknown>>);
-}
-
-function toEntry(type: MapType, [key, item]: [unknown, unknown]): Entry {
-	return [goValue(type.key, key), goValue(type.elem, item)];
-}
-
-function compareEntries(a: Entry, b: Entry): number {
-	return compareKeys(a[0], b[0]);
-}
-
-/** Compares keys in Go's order: numbers by value, strings by bytes. */
-export function compareKeys(a: GoValue, b: GoValue): number {
-	const [numberA, numberB] = [numberValue(a), numberValue(b)];
-	if (numberA !== undefined && numberB !== undefined) return Number(numberA) - Number(numberB);
-	return compareUtf8(String(a), String(b));
-}
-
-/** Returns a map with string keys as a JavaScript Map; undefined for anything else. */
-export function textMap(value: GoValue): Map<string, GoValue> | undefined {
+/**
+ * Returns a map with string keys as a JavaScript Map; undefined for anything else. The result may be the template's own
+ * map, and not a copy.
+ */
+export function textMap(value: GoValue): ReadonlyMap<string, GoValue> | undefined {
 	const type = mapTypeOf(value);
 	if (type === undefined || (type.key.kind !== "string" && type.key.kind !== "interface")) return undefined;
-	return new Map((sortedMapEntries(value) ?? []).map(([key, item]) => [String(key), item]));
+
+	const raw = rawOf(value);
+	if (raw instanceof Map && type.key === stringType && type.elem === anyType) return raw;
+	return new Map(sortedEntries(value).map(([key, item]) => [String(key), item]));
 }
 
 /** Returns the map type of a value; undefined for anything else. */

@@ -11,6 +11,7 @@ import {
 	goInteger,
 	goMap,
 	kindOf,
+	mapEntries,
 	normalizeInteger,
 	Typed,
 	toWellFormed,
@@ -19,7 +20,7 @@ import {
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { formatGoFloat, withoutJsonNumber } from "./number-text.ts";
-import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf } from "./values.ts";
+import { fieldValue, numberValue, sliceElements, stringValue, structTypeOf } from "./values.ts";
 
 /** The YAML parser; undefined until `loadYaml` has loaded it. */
 let yaml: typeof import("../../lib/yaml/index.ts") | undefined;
@@ -67,16 +68,18 @@ function toYamlOutput(value: GoValue): YamlOutput {
 		);
 	}
 
-	const entries = sortedMapEntries(value);
-	if (entries === undefined) return toYamlScalar(withoutJsonNumber(value));
+	if (kindOf(value) !== "map") return toYamlScalar(withoutJsonNumber(value));
 	return new Map(
-		entries.sort(([a], [b]) => compareKeys(a, b)).map(([key, item]) => [toYamlScalar(key), toYamlOutput(item)]),
+		mapEntries(value)
+			.sort((a, b) => compareKeys(a[0], b[0]))
+			.map(([key, item]) => [toYamlScalar(key), toYamlOutput(item)]),
 	);
 }
 
 /** Compares keys: numbers and booleans (as 0 and 1) come first, then null, then strings. */
 function compareKeys(a: GoValue, b: GoValue): number {
-	const [left, right] = [stringValue(a), stringValue(b)];
+	const left = stringValue(a);
+	const right = stringValue(b);
 	if (left !== undefined && right !== undefined) return compareYamlKeys(left, right);
 	if (left !== undefined || right !== undefined) return left === undefined ? -1 : 1;
 

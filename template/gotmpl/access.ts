@@ -1,8 +1,8 @@
 /** Accesses the contents of values: elements, entries, fields, and the targets of pointers. */
-import { byteLength, compareTexts } from "./bytes.ts";
+import { byteLength } from "./bytes.ts";
 import { compareKeys } from "./map-order.ts";
 import { anyType, type GoType, stringType } from "./types.ts";
-import { type GoValue, goValue, Typed } from "./values.ts";
+import { type GoValue, goValue, rawOf, Typed } from "./values.ts";
 
 /** Returns the raw elements of a slice. */
 export function sliceItems(value: GoValue): readonly unknown[] {
@@ -48,8 +48,7 @@ function mapSize(raw: RawMap | undefined): number {
 }
 
 function rawMap(value: GoValue): RawMap {
-	if (value instanceof Typed) return (value.raw as RawMap | undefined) ?? {};
-	return value instanceof Map ? value : {};
+	return (rawOf(value) as RawMap | null | undefined) ?? {};
 }
 
 /**
@@ -79,22 +78,28 @@ export function mapElement(value: GoValue, key: GoValue): { readonly found: GoVa
 	return undefined;
 }
 
-/** Returns the keys and elements of a map in the order in which Go prints and visits them. */
-export function sortedEntries(value: GoValue): readonly (readonly [GoValue, GoValue])[] {
+type MapEntry = [key: GoValue, element: GoValue];
+
+/** Returns the keys and elements of a map in the order in which they are stored. */
+export function mapEntries(value: GoValue): MapEntry[] {
 	const raw = rawMap(value);
 	const key = keyType(value);
 	const elem = elementType(value);
-	const entries = raw instanceof Map ? [...raw] : Object.entries(raw);
+	const entries: MapEntry[] = [];
+	const add = (element: unknown, rawKey: unknown) => entries.push([goValue(key, rawKey), goValue(elem, element)]);
 
-	if (key === stringType) {
-		return (entries as [string, unknown][])
-			.sort((a, b) => compareTexts(a[0], b[0]))
-			.map(([name, element]) => [name, goValue(elem, element)] as const);
-	}
+	if (raw instanceof Map) raw.forEach(add);
+	else for (const name of Object.keys(raw)) add((raw as Readonly<Record<string, unknown>>)[name], name);
+	return entries;
+}
 
-	return (entries as [unknown, unknown][])
-		.map(([rawKey, element]) => [goValue(key, rawKey), goValue(elem, element)] as const)
-		.sort((a, b) => compareKeys(a[0], b[0]));
+/** Returns the keys and elements of a map in the order in which Go prints and visits them. */
+export function sortedEntries(value: GoValue): MapEntry[] {
+	return mapEntries(value).sort(compareEntries);
+}
+
+function compareEntries(a: MapEntry, b: MapEntry): number {
+	return compareKeys(a[0], b[0]);
 }
 
 /** Returns the fields of a struct in declaration order. */

@@ -13,6 +13,8 @@ const kindRanks = ["invalid", "string", "uint64", "integer", "float64", "bool"] 
  * value with NaN first, strings sort by bytes, and false comes before true.
  */
 export function compareKeys(left: GoValue, right: GoValue): number {
+	if (typeof left === "string" && typeof right === "string") return compareTexts(left, right);
+
 	const leftRank = rank(left);
 	const rightRank = rank(right);
 	if (leftRank !== rightRank) return leftRank - rightRank;

@@ -1,5 +1,5 @@
 /** The lenient conversions behind sprig's functions, which accept anything that looks like a number or a string. */
-import { type GoValue, kindOf, plainText, Typed, walkable } from "../../gotmpl/index.ts";
+import { type GoValue, goLength, kindOf, plainText, Typed, walkable } from "../../gotmpl/index.ts";
 import { numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf, typeName } from "../values.ts";
 
 /** Implements sprig's `strval`: returns a string unchanged, and formats other values with `%v`. */
@@ -42,11 +42,15 @@ export function floatValue(value: GoValue): number {
 	return Number.isNaN(parsed) ? 0 : parsed;
 }
 
-/** Returns the elements of a list. For any other value, it throws an error that names the `operation`. */
-export function listValue(value: GoValue, operation: string): GoValue[] {
-	const elements = sliceElements(value);
-	if (elements === undefined) throw new Error(`Cannot ${operation} on type ${kindName(value)}`);
-	return elements;
+/** Returns the length of a list. For any other value, it throws an error that names the `operation`. */
+export function listLength(value: GoValue, operation: string): number {
+	if (kindOf(value) !== "slice") throw new Error(`Cannot ${operation} on type ${kindName(value)}`);
+	return goLength(value);
+}
+
+/** Returns the elements of a list, or throws like `listLength`. */
+export function listValue(value: GoValue, operation: string): readonly GoValue[] {
+	return listLength(value, operation) === 0 ? [] : (sliceElements(value) ?? []);
 }
 
 /**
@@ -70,12 +74,10 @@ export function isEmpty(value: GoValue): boolean {
 	const number = numberValue(value);
 	if (number !== undefined) return Number(number) === 0;
 
-	const elements = sliceElements(value);
-	if (elements !== undefined) return elements.length === 0;
-	const entries = sortedMapEntries(value);
-	if (entries !== undefined) return entries.length === 0;
+	const kind = kindOf(value);
+	if (kind === "slice" || kind === "map") return goLength(value) === 0;
 
-	if (structTypeOf(value) !== undefined) return kindOf(value) === "pointer" && (value as Typed).raw === undefined;
+	if (structTypeOf(value) !== undefined) return kind === "pointer" && (value as Typed).raw === undefined;
 	return stringValue(value) === "" || (value instanceof Typed && value.raw === false);
 }
 
@@ -91,6 +93,7 @@ export function deepEqual(a: GoValue, b: GoValue): boolean {
 }
 
 function areEqual(a: GoValue, b: GoValue): boolean {
+	if (typeof a === "string") return a === b;
 	if (typeName(a) !== typeName(b)) return false;
 
 	const [listA, listB] = [sliceElements(a), sliceElements(b)];
@@ -110,4 +113,10 @@ function areEqual(a: GoValue, b: GoValue): boolean {
 	// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
 	if (numberA !== undefined && numberB !== undefined) return numberA == numberB;
 	return a === b || textValue(a) === textValue(b);
+}
+
+/** Returns a text that is the same for values that are `deepEqual`, and rarely for others. */
+export function fingerprint(value: GoValue): string {
+	const parts = sliceElements(value) ?? sortedMapEntries(value);
+	return parts === undefined ? String(numberValue(value) ?? textValue(value)) : `[${parts.map(fingerprint).join(" ")}]`;
 }

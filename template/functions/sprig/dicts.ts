@@ -1,7 +1,7 @@
 import { type GoValue, goFunc, ValueLimitError, walkable } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { parseJson, toJson } from "../json.ts";
-import { mergeMaps } from "../nesting.ts";
+import { mergeInto } from "../nesting.ts";
 import { asAny, sliceElements, sortedMapEntries, textMap, typeName } from "../values.ts";
 import { isEmpty, textValue } from "./convert.ts";
 
@@ -12,31 +12,31 @@ type Dict = Map<string, GoValue>;
  * copied into a new `Map`.
  */
 function asDict(value: ReadonlyMap<string, GoValue> | undefined): Dict {
-	return value instanceof Map ? value : (textMap(value as unknown as GoValue) ?? new Map());
+	return value instanceof Map ? value : new Map(textMap(value as unknown as GoValue));
 }
 
 function filterKeys(dict: Dict, shouldKeep: (key: string) => boolean): Dict {
-	return new Map([...dict].filter(([key]) => shouldKeep(key)));
+	const kept: Dict = new Map();
+	for (const key of dict.keys()) if (shouldKeep(key)) kept.set(key, dict.get(key));
+	return kept;
 }
 
 /** Merges `sources` into `dict`, changing it in place as sprig does. `choose` resolves conflicts. */
-function mergeInto(
+function mergeAll(
 	dict: Dict,
 	sources: readonly GoValue[],
 	choose: (existing: GoValue, incoming: GoValue) => GoValue,
 ): Dict {
-	for (const source of sources) {
-		for (const [key, value] of mergeMaps(dict, textMap(walkable(source)) ?? new Map(), choose)) dict.set(key, value);
-	}
+	for (const source of sources) mergeInto(dict, textMap(walkable(source)) ?? new Map(), choose);
 	return dict;
 }
 
 const merge = goFunc("func(map[string]any, ...map[string]any) any", (dict: Dict, ...sources: GoValue[]) =>
-	mergeInto(asDict(dict), sources, (existing, incoming) => (isEmpty(existing) ? incoming : existing)),
+	mergeAll(asDict(dict), sources, (existing, incoming) => (isEmpty(existing) ? incoming : existing)),
 );
 
 const mergeOverwrite = goFunc("func(map[string]any, ...map[string]any) any", (dict: Dict, ...sources: GoValue[]) =>
-	mergeInto(asDict(dict), sources, (existing, incoming) => (isEmpty(incoming) ? existing : incoming)),
+	mergeAll(asDict(dict), sources, (existing, incoming) => (isEmpty(incoming) ? existing : incoming)),
 );
 
 const deepCopyFunction = goFunc("func(any) any", (value: GoValue) => deepCopy(walkable(value)));
@@ -89,7 +89,7 @@ export const sprigDictFunctions: FunctionFamily = {
 
 	hasKey: goFunc("func(map[string]any, string) bool", (dict: Dict, key: string) => asDict(dict).has(key)),
 	keys: goFunc("func(...map[string]any) []string", (...dicts: Dict[]) =>
-		dicts.flatMap((dict) => [...asDict(dict).keys()]),
+		([] as string[]).concat(...dicts.map((dict) => [...asDict(dict).keys()])),
 	),
 	values: goFunc("func(map[string]any) []any", (dict: Dict) => [...asDict(dict).values()]),
 	pluck: goFunc("func(string, ...map[string]any) []any", (key: string, ...dicts: Dict[]) =>

@@ -1,7 +1,7 @@
-import { anyType, type GoValue, goFunc, goSlice, rawOf, sliceOf } from "../../gotmpl/index.ts";
+import { anyType, elementAt, type GoValue, goFunc, goSlice, rawOf, sliceOf, walkable } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { asAny, sliceTypeOf, stringValue } from "../values.ts";
-import { countValue, deepEqual, isEmpty, kindName, listValue } from "./convert.ts";
+import { countValue, deepEqual, fingerprint, isEmpty, kindName, listLength, listValue } from "./convert.ts";
 
 type List = readonly GoValue[];
 
@@ -14,11 +14,13 @@ function withMustVariant(name: string, signature: string, call: (...raw: never[]
 	return { [name]: goFunction, [`must${name[0]?.toUpperCase()}${name.slice(1)}`]: goFunction };
 }
 
-/** Returns a function that picks one element of a list. `name` is used in the error for a value that is not a list. */
-const elementPicker = (name: string, pick: (list: List) => GoValue | undefined) => (list: GoValue) =>
-	asAny(pick(listValue(list, `find ${name}`)));
+/** Returns the first or last element of a list; nil if it is empty. */
+function outerElement(list: GoValue, end: "first" | "last"): GoValue {
+	const length = listLength(list, `find ${end}`);
+	return length === 0 ? null : elementAt(list, end === "first" ? 0 : length - 1);
+}
 
-const append = (list: GoValue, value: GoValue) => [...listValue(list, "push"), value];
+const append = (list: GoValue, value: GoValue) => listValue(list, "push").concat([value]);
 
 /** Functions for lists; none of them changes its argument. */
 export const sprigListFunctions: FunctionFamily = {
@@ -26,21 +28,12 @@ export const sprigListFunctions: FunctionFamily = {
 	tuple: goFunc("func(...any) []any", (...values: GoValue[]) => values),
 	...withMustVariant("append", "func(any, any) []any", append),
 	...withMustVariant("push", "func(any, any) []any", append),
-	...withMustVariant("prepend", "func(any, any) []any", (list: GoValue, value: GoValue) => [
-		value,
-		...listValue(list, "prepend"),
-	]),
+	...withMustVariant("prepend", "func(any, any) []any", (list: GoValue, value: GoValue) =>
+		[value].concat(listValue(list, "prepend")),
+	),
 
-	...withMustVariant(
-		"first",
-		"func(any) any",
-		elementPicker("first", (list) => list[0]),
-	),
-	...withMustVariant(
-		"last",
-		"func(any) any",
-		elementPicker("last", (list) => list.at(-1)),
-	),
+	...withMustVariant("first", "func(any) any", (list: GoValue) => outerElement(list, "first")),
+	...withMustVariant("last", "func(any) any", (list: GoValue) => outerElement(list, "last")),
 
 	...withMustVariant("rest", "func(any) []any", (list: GoValue) =>
 		partOrNil(listValue(list, "find rest"), (items) => items.slice(1)),
@@ -48,7 +41,7 @@ export const sprigListFunctions: FunctionFamily = {
 	...withMustVariant("initial", "func(any) []any", (list: GoValue) =>
 		partOrNil(listValue(list, "find initial"), (items) => items.slice(0, -1)),
 	),
-	...withMustVariant("reverse", "func(any) []any", (list: GoValue) => listValue(list, "find reverse").reverse()),
+	...withMustVariant("reverse", "func(any) []any", (list: GoValue) => [...listValue(list, "find reverse")].reverse()),
 	...withMustVariant("uniq", "func(any) []any", (list: GoValue) => unique(listValue(list, "find uniq"))),
 	...withMustVariant("compact", "func(any) []any", (list: GoValue) =>
 		listValue(list, "compact").filter((item) => !isEmpty(item)),
@@ -61,7 +54,7 @@ export const sprigListFunctions: FunctionFamily = {
 	),
 
 	...withMustVariant("slice", "func(any, ...any) any", (list: GoValue, ...bounds: GoValue[]) => {
-		const { length } = listValue(list, "slice");
+		const length = listLength(list, "slice");
 		if (length === 0) return null;
 
 		const [from = 0, to = length] = bounds.map(countValue);
@@ -78,7 +71,7 @@ export const sprigListFunctions: FunctionFamily = {
 	}),
 
 	concat: goFunc("func(...any) any", (...lists: GoValue[]) => {
-		const all = lists.flatMap((list) => listValue(list, "concat"));
+		const all = ([] as List).concat(...lists.map((list) => listValue(list, "concat")));
 		return all.length === 0 ? goSlice(anyType, undefined as never) : all;
 	}),
 
@@ -116,5 +109,12 @@ function partOrNil(items: List, part: (items: List) => List): List | undefined {
 }
 
 function unique(items: List): List {
-	return items.filter((item, at) => items.findIndex((other) => deepEqual(item, other)) === at);
+	const seen = new Map<string, List>();
+	return items.filter((item) => {
+		const key = fingerprint(walkable(item));
+		const similar = seen.get(key) ?? [];
+		if (similar.some((other) => deepEqual(item, other))) return false;
+		seen.set(key, [...similar, item]);
+		return true;
+	});
 }
