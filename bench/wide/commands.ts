@@ -8,6 +8,8 @@ type Prepare = (site: Site, round: number) => Promise<string> | string;
 
 /** `kv mv` needs two writes for each key, and one change has at most 4,096. */
 const fewKeys: DataSet = { size: 200, fill: (site) => putKeys(site, "app") };
+/** `kv log` reads at most 1,000 keys. */
+const loggedKeys: DataSet = { ...fewKeys, size: 100 };
 const services: DataSet = { size: 50 };
 const maintained: DataSet = { size: 50, fill: registerInMaintenance };
 const bans: DataSet = { size: 1_000 };
@@ -114,7 +116,7 @@ export const commandRows: readonly Row[] = [
 	...alsoInConsul.map((row) => ({ ...row, hasPeer: true })),
 	commandRow("kv search -values", keys, () => "value"),
 	commandRow("kv diff", keys, withKeys("copy", "app/ copy/")),
-	commandRow("kv log", keys, () => "app/"),
+	commandRow("kv log", loggedKeys, () => "app/"),
 	commandRow("snapshot decode", keys, savedSnapshot),
 	commandRow("snapshot verify", keys, savedSnapshot),
 	commandRow("kv cp -recurse", fewKeys, (_, round) => `app/ copy${round}/`),
@@ -134,7 +136,7 @@ export const commandRows: readonly Row[] = [
 	}),
 	commandRow("routes unban", bans, after("routes ban", networks)),
 	commandRow("routes options list", routeOptions),
-	commandRow("routes import traefik -dry", services, traefikFile),
+	commandRow("routes import traefik -dry -split", services, traefikFile),
 ];
 
 /** Why a command has no row. Each value lists the commands. */
