@@ -80,6 +80,21 @@ const handlebarsExtras = {
 	},
 };
 
+/**
+ * Hides the environment from the YAML parser, which would look up a debugging variable for each token. That takes a
+ * tenth of its time, and with the variable set, it would print the document.
+ */
+const yamlDebugging = {
+	name: "yaml-debugging",
+	setup(bundle) {
+		const parser = /node_modules[\\/]yaml[\\/]dist[\\/](parse|compose)[\\/]/;
+		bundle.onResolve({ filter: /^process$/ }, ({ importer, path }) =>
+			parser.test(importer) ? { path, namespace: "no-env" } : undefined,
+		);
+		bundle.onLoad({ filter: /./, namespace: "no-env" }, () => ({ contents: "module.exports = { env: {} };" }));
+	},
+};
+
 const common = {
 	outdir: "dist",
 	write: false,
@@ -159,7 +174,7 @@ async function buildProgram(name, entry) {
 		entryPoints: { [name]: entry },
 		splitting: splitPrograms.has(name),
 		chunkNames: `${name}.[name]-[hash]`,
-		plugins: [dockerodeExtras, fastifyExtras, handlebarsExtras],
+		plugins: [dockerodeExtras, fastifyExtras, handlebarsExtras, yamlDebugging],
 	});
 
 	const parts = await Promise.all(
