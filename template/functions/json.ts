@@ -70,7 +70,11 @@ function jsonToGoValue(value: unknown, level: number): GoValue {
 	if (typeof value !== "object" || value === null) return value as boolean | null;
 	if (level >= valueDepthMax) throw tooDeepError();
 	if (Array.isArray(value)) return value.map((item) => jsonToGoValue(item, level + 1));
-	return new Map(Object.entries(value).map(([key, item]) => [toWellFormed(key), jsonToGoValue(item, level + 1)]));
+
+	const map = new Map<string, GoValue>();
+	for (const key of Object.keys(value))
+		map.set(toWellFormed(key), jsonToGoValue((value as Readonly<Record<string, unknown>>)[key], level + 1));
+	return map;
 }
 
 interface JsonStyle {
@@ -147,10 +151,13 @@ function formatMembers(value: GoValue, style: JsonStyle, level: number): string[
 		throw new Error(`json: unsupported type: ${typeName(value)}`);
 	}
 
-	return entries
-		.map(([key, item]): [string, GoValue] => [String(numberValue(key) ?? stringValue(key)), item])
-		.sort(([a], [b]) => compareUtf8(a, b))
-		.map(([key, item]) => member(key, item));
+	// Go sorts integer keys as strings.
+	if (type.key.kind !== "string") entries.sort((a, b) => compareUtf8(keyText(a[0]), keyText(b[0])));
+	return entries.map((entry) => member(keyText(entry[0]), entry[1]));
+}
+
+function keyText(key: GoValue): string {
+	return stringValue(key) ?? String(numberValue(key));
 }
 
 /**
@@ -163,9 +170,14 @@ function formatContainer(
 	style: JsonStyle,
 	level: number,
 ): string {
-	if (style.indent === undefined || items.length === 0) return open + items.join(",") + close;
-	const outer = `\n${style.indent.repeat(level)}`;
-	return `${open}${outer}${style.indent}${items.join(`,${outer}${style.indent}`)}${outer}${close}`;
+	if (items.length === 0) return open + close;
+	const outer = style.indent === undefined ? "" : `\n${style.indent.repeat(level)}`;
+	const inner = outer + (style.indent ?? "");
+
+	// Unlike `join`, `+=` does not copy the text of the inner levels.
+	let text = open + inner + items[0];
+	for (let at = 1; at < items.length; at++) text += `,${inner}${items[at]}`;
+	return text + outer + close;
 }
 
 const jsonEscapes: Readonly<Record<string, string>> = {
@@ -178,8 +190,12 @@ const jsonEscapes: Readonly<Record<string, string>> = {
 	"\f": "\\f",
 };
 
+const mayNeedEscape = /[^ -~]|["\\<>&]/;
+
 /** Quotes a string for JSON, with the same escapes as Go 1.22 and later. */
 export function jsonString(text: string, html = true): string {
+	if (!mayNeedEscape.test(text)) return `"${text}"`;
+
 	const escaped = text.replace(/["\\\u2028\u2029<>&]|\p{Cc}|\p{Surrogate}/gu, (character) => {
 		const shortEscape = jsonEscapes[character];
 		if (shortEscape !== undefined) return shortEscape;

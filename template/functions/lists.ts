@@ -36,18 +36,19 @@ function isIn(list: GoValue, needle: GoValue): boolean {
 		return part !== undefined && text.includes(part);
 	}
 
-	return (sliceElements(list) ?? []).some((element) => sameValue(element, needle));
+	const needleText = stringValue(needle);
+	return (sliceElements(list) ?? []).some(
+		needleText === undefined ? (element) => sameValue(element, needle) : (element) => stringValue(element) === needleText,
+	);
 }
 
 /**
- * Compares two values like `in` in consul-template: integers, floats, strings and booleans are only equal to values of
- * the same kind.
+ * Compares an element with a value that is not a string, like `in` in consul-template: integers, floats and booleans
+ * are only equal to values of the same kind.
  */
 function sameValue(a: GoValue, b: GoValue): boolean {
-	const [textA, textB] = [stringValue(a), stringValue(b)];
-	if (textA !== undefined && textB !== undefined) return textA === textB;
-
-	const [numberA, numberB] = [numberValue(a), numberValue(b)];
+	const numberA = numberValue(a);
+	const numberB = numberValue(b);
 	if (numberA !== undefined && numberB !== undefined) {
 		// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
 		return numberClass(a) === numberClass(b) && numberA == numberB;

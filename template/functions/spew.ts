@@ -1,4 +1,4 @@
-import { builtins, bytesOfText, type GoValue, goFunc, kindOf, Typed, walkable } from "../gotmpl/index.ts";
+import { builtins, byteLength, type GoValue, goFunc, kindOf, Typed, walkable } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import {
 	fieldValue,
@@ -50,7 +50,7 @@ function dump(value: GoValue, indent: string): string {
 	const type = typeName(value);
 	const inner = `${indent} `;
 	const text = stringValue(value);
-	if (text !== undefined) return `${indent}(${type}) (len=${bytesOfText(text).length}) ${JSON.stringify(text)}`;
+	if (text !== undefined) return `${indent}(${type}) (len=${byteLength(text)}) ${JSON.stringify(text)}`;
 
 	const elements = sliceElements(value);
 	if (elements !== undefined) {

@@ -74,10 +74,12 @@ export function splitText(text: string, separator: string): string[] {
 }
 
 /**
- * Applies `map` to each character. As in Go, a character can only become exactly one character; otherwise it is left
- * unchanged. For example, `ß` is not uppercased to `SS`.
+ * Applies `map`, which changes the case, to each character. As in Go, a character can only become exactly one
+ * character; otherwise it is left unchanged. For example, `ß` is not uppercased to `SS`.
  */
 export function mapRunes(text: string, map: (rune: string) => string): string {
+	if (!/[^\t-~]/.test(text)) return map(text);
+
 	let mapped = "";
 	for (const rune of text) {
 		// JavaScript lowercases the dotted capital I to an `i` followed by a combining dot, which Go omits.

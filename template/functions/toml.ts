@@ -1,8 +1,8 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { type GoValue, goFunc, kindOf, Typed, walkable } from "../gotmpl/index.ts";
+import { type GoValue, goFunc, kindOf, mapEntries, Typed, walkable } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { formatPlainDecimal, withoutJsonNumber } from "./number-text.ts";
-import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf } from "./values.ts";
+import { fieldValue, numberValue, sliceElements, stringValue, structTypeOf } from "./values.ts";
 
 /** The function `toTOML`, which writes the same text as consul-template's TOML library. */
 export const tomlFunctions: FunctionFamily = {
@@ -50,13 +50,9 @@ function tableMembers(value: GoValue): Members | undefined {
 	const struct = structTypeOf(value);
 	if (struct !== undefined) return withoutNil([...struct.fields.keys()].map((name) => [name, fieldValue(value, name)]));
 
-	const entries = sortedMapEntries(value);
-	if (entries === undefined) return undefined;
-	return withoutNil(
-		entries
-			.map(([key, item]): readonly [string, GoValue] => [stringValue(key) ?? String(numberValue(key)), item])
-			.sort(([a], [b]) => compareUtf8(a, b)),
-	);
+	if (kindOf(value) !== "map") return undefined;
+	const members = mapEntries(value).map((entry) => [stringValue(entry[0]) ?? String(numberValue(entry[0])), entry[1]] as const);
+	return withoutNil(members.sort((a, b) => compareUtf8(a[0], b[0])));
 }
 
 function withoutNil(members: Members): Members {

@@ -164,7 +164,7 @@ function isWellFormed(text: string): boolean {
 
 /** Replaces each byte that is not valid UTF-8 with U+FFFD, as Go's encoding/json does. */
 export function toWellFormed(text: string): string {
-	return text.replace(/\p{Surrogate}/gu, "\ufffd");
+	return isWellFormed(text) ? text : text.replace(/\p{Surrogate}/gu, "\ufffd");
 }
 
 function isAscii(text: string): boolean {

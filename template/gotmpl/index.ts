@@ -1,7 +1,7 @@
 /** Implements Go's text/template language: parse a template once, then execute it many times. Synchronous and pure. */
 export { elementAt, goLength, mapEntries, sortedEntries } from "./access.ts";
 export { builtins } from "./builtins.ts";
-export { bytesOfText, bytesToText, toWellFormed } from "./bytes.ts";
+export { byteLength, bytesOfText, bytesToText, toWellFormed } from "./bytes.ts";
 export { TemplateError, type TemplateErrorDetails, UnknownField } from "./error.ts";
 export { plainText } from "./format/value.ts";
 export { type Budget, type Limits, newBudget } from "./limits.ts";

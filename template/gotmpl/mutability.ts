@@ -28,8 +28,10 @@ export function isMutable(value: GoValue): boolean {
 function listParts(type: GoType, raw: unknown): readonly Part[] {
 	if (type.kind === "interface") return [[typeOf(raw as GoValue), rawOf(raw as GoValue)]];
 	if (type.kind === "pointer") return [[type.elem, raw]];
-	if (type.kind === "slice" || type.kind === "map")
-		return Object.values(raw as object).map((element) => [type.elem, element]);
+	if (type.kind === "slice" || type.kind === "map") {
+		const elements: readonly unknown[] = Array.isArray(raw) ? raw : Object.values(raw as object);
+		return elements.filter((element) => typeof element !== "string").map((element) => [type.elem, element]);
+	}
 
 	const fields = type.kind === "struct" ? [...type.fields.values()] : [];
 	return fields.map((field) => [field.type, (raw as Record<string, unknown>)[field.name]]);

@@ -7,6 +7,8 @@ export const valueDepthMax = 1_000;
 /** A record, such as an instance of a service, counts as this many values. */
 const recordValues = 20;
 const charactersPerValue = 64;
+/** It is cheaper to measure a list or map of up to this size again than to store its size. */
+const remeasuredValuesMax = 32;
 
 /** Says that a value exceeds a limit. Even a function that ignores other errors passes this one on. */
 export class ValueLimitError extends Error {}
@@ -24,7 +26,7 @@ interface Size {
 
 /**
  * Returns the value if a function can walk through all of it, and otherwise throws a `ValueLimitError`. This is quick
- * even for a list that has doubled itself many times, because each distinct list or map is measured once.
+ * even for a list that has doubled itself many times, because each large list or map is measured once.
  */
 export function walkable<Value extends GoValue>(value: Value): Value {
 	if (typeof value === "object" && value !== null) measure(value, 0, new Map());
@@ -38,7 +40,7 @@ function measure(value: unknown, level: number, known: Map<object, Size>): Size 
 	if (!Array.isArray(raw) && !(raw instanceof Map)) return { values: recordValues, depth: 0 };
 
 	const size = known.get(raw) ?? measureItems(raw.values(), level, known);
-	known.set(raw, size);
+	if (size.values > remeasuredValuesMax) known.set(raw, size);
 	if (level + size.depth > valueDepthMax) throw tooDeepError();
 	return size;
 }

@@ -61,7 +61,7 @@ export function textList(value: GoValue): string[] {
 	if (value === null || value === undefined) return [];
 	const elements = sliceElements(value);
 	if (elements === undefined) return [textValue(value)];
-	return elements.filter((element) => element !== null && element !== undefined).map(textValue);
+	return (elements.includes(null) ? elements.filter((element) => element !== null) : elements).map(textValue);
 }
 
 /**
@@ -69,7 +69,8 @@ export function textList(value: GoValue): string[] {
  * empty.
  */
 export function isEmpty(value: GoValue): boolean {
-	if (value === undefined || value === null || value === false || value === "") return true;
+	if (typeof value === "string") return value === "";
+	if (value === undefined || value === null || value === false) return true;
 
 	const number = numberValue(value);
 	if (number !== undefined) return Number(number) === 0;

@@ -15,12 +15,6 @@ function asDict(value: ReadonlyMap<string, GoValue> | undefined): Dict {
 	return value instanceof Map ? value : new Map(textMap(value as unknown as GoValue));
 }
 
-function filterKeys(dict: Dict, shouldKeep: (key: string) => boolean): Dict {
-	const kept: Dict = new Map();
-	for (const key of dict.keys()) if (shouldKeep(key)) kept.set(key, dict.get(key));
-	return kept;
-}
-
 /** Merges `sources` into `dict`, changing it in place as sprig does. `choose` resolves conflicts. */
 function mergeAll(
 	dict: Dict,
@@ -96,12 +90,15 @@ export const sprigDictFunctions: FunctionFamily = {
 		dicts.filter((dict) => asDict(dict).has(key)).map((dict) => asAny(asDict(dict).get(key))),
 	),
 
-	pick: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) =>
-		filterKeys(asDict(dict), (key) => keys.includes(key)),
-	),
-	omit: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) =>
-		filterKeys(asDict(dict), (key) => !keys.includes(key)),
-	),
+	pick: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) => {
+		const all = asDict(dict);
+		return new Map(keys.filter((key) => all.has(key)).map((key) => [key, all.get(key)]));
+	}),
+	omit: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) => {
+		const kept = new Map(asDict(dict));
+		for (const key of keys) kept.delete(key);
+		return kept;
+	}),
 
 	// Follows a path of keys through nested dicts. The arguments are `KEY... DEFAULT DICT`.
 	dig: goFunc("func(...any) (any, error)", (...path: GoValue[]) => {

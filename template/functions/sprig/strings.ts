@@ -96,7 +96,7 @@ export const stringFunctions: FunctionFamily = {
 
 	join: goFunc("func(string, any) string", (separator: string, list: GoValue) => textList(list).join(separator)),
 	sortAlpha: goFunc("func(any) []string", (list: GoValue) =>
-		textList(list).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0)),
+		textList(list).sort(),
 	),
 	splitList: goFunc("func(string, string) []string", (separator: string, text: string) => splitText(text, separator)),
 	split: goFunc("func(string, string) map[string]string", (separator: string, text: string) =>
