@@ -38,7 +38,9 @@ function isIn(list: GoValue, needle: GoValue): boolean {
 
 	const needleText = stringValue(needle);
 	return (sliceElements(list) ?? []).some(
-		needleText === undefined ? (element) => sameValue(element, needle) : (element) => stringValue(element) === needleText,
+		needleText === undefined
+			? (element) => sameValue(element, needle)
+			: (element) => stringValue(element) === needleText,
 	);
 }
 

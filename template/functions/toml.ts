@@ -51,7 +51,9 @@ function tableMembers(value: GoValue): Members | undefined {
 	if (struct !== undefined) return withoutNil([...struct.fields.keys()].map((name) => [name, fieldValue(value, name)]));
 
 	if (kindOf(value) !== "map") return undefined;
-	const members = mapEntries(value).map((entry) => [stringValue(entry[0]) ?? String(numberValue(entry[0])), entry[1]] as const);
+	const members = mapEntries(value).map(
+		(entry) => [stringValue(entry[0]) ?? String(numberValue(entry[0])), entry[1]] as const,
+	);
 	return withoutNil(members.sort((a, b) => compareUtf8(a[0], b[0])));
 }
 

@@ -95,9 +95,7 @@ export const stringFunctions: FunctionFamily = {
 	toStrings: goFunc("func(any) []string", textList),
 
 	join: goFunc("func(string, any) string", (separator: string, list: GoValue) => textList(list).join(separator)),
-	sortAlpha: goFunc("func(any) []string", (list: GoValue) =>
-		textList(list).sort(),
-	),
+	sortAlpha: goFunc("func(any) []string", (list: GoValue) => textList(list).sort()),
 	splitList: goFunc("func(string, string) []string", (separator: string, text: string) => splitText(text, separator)),
 	split: goFunc("func(string, string) map[string]string", (separator: string, text: string) =>
 		toNumberedMap(splitText(text, separator)),
