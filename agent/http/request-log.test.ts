@@ -40,7 +40,6 @@ describe("log and metrics", () => {
 		expect(await requestAndReadLog("/v1/kv/a")).toMatch(line("/v1/kv/a"));
 		expect(await requestAndReadLog("/v1/kv/a?x=1&token=secret")).toMatch(line('"/v1/kv/a\\?x=1&token=<hidden>"'));
 
-		// This route has no fast path, so the request passes through node:http.
 		expect(await requestAndReadLog("/v1/agent/self?token=secret")).toMatch(line('"/v1/agent/self\\?token=<hidden>"'));
 		expect(await requestAndReadLog("/v1/kv/a?to%6ben=secret")).not.toContain("secret");
 	});

@@ -52,13 +52,13 @@ describe("HTTPS", () => {
 	const secureAgent = (own: HttpTls, more: Partial<HttpConfig> = {}) =>
 		agent({ listen: [secureAddress], ...more }, { tls: own });
 
-	it("handles quick and general requests on one connection", async () => {
+	it("handles several requests on one connection", async () => {
 		const { port } = await secureAgent(tls(server));
 		const socket = await connected(port);
 		expect(socket.alpnProtocol).toBe(false);
 		const put = "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc";
 		expect(await sendAndRead(socket, put, "true")).toContain("200 OK");
-		// Send two pipelined quick requests, then one that moves the connection to node:http, and then one more.
+		// Send two pipelined requests, and then two more.
 		expect(await sendAndRead(socket, get("/v1/kv/a?raw") + get("/v1/kv/a?raw"), "abc")).toContain("200 OK");
 		expect(await sendAndRead(socket, get("/v1/kv/a?raw", "Keep-Alive: timeout=5\r\n"), "abc")).toContain("200 OK");
 		expect(await sendAndRead(socket, get("/v1/status/leader"), leader)).toContain("200 OK");

@@ -6,8 +6,9 @@ import { agent, closeAgents, put as putUrl } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
-/** A header that takes a request off the fast path, so that its response is computed again. */
-const unusual = "Keep-Alive: timeout=5\r\n";
+let requestCount = 0;
+/** Returns a header that no other request has, so that the response is computed again. */
+const uniqueHeader = () => `X-Number: ${requestCount++}\r\n`;
 
 describe("cached responses", () => {
 	it("are made at the second request, and after each change of what they depend on", async () => {
@@ -30,7 +31,7 @@ describe("cached responses", () => {
 		for (const change of changes) {
 			expect(await change()).toMatch(/^HTTP\/1.1 200 /);
 			for (const path of reads) {
-				const expected = await general.send(request(`GET ${path}`, unusual)).readResponse();
+				const expected = await general.send(request(`GET ${path}`, uniqueHeader())).readResponse();
 				for (let time = 0; time < 3; time++)
 					expect(await client.send(request(`GET ${path}`)).readResponse()).toBe(expected);
 			}
@@ -85,7 +86,7 @@ describe("cached responses", () => {
 			const general = new RawClient(port);
 			for (const line of lines) {
 				for (const headers of number === 4 ? ["", "Accept-Encoding: gzip\r\n"] : [""]) {
-					const expected = general.send(request(`GET ${line}`, headers + unusual)).readResponse();
+					const expected = general.send(request(`GET ${line}`, headers + uniqueHeader())).readResponse();
 					// The third identical request is the first one that is served from the cache.
 					for (let again = 0; again < 2; again++) {
 						const got = await Promise.all(
@@ -133,6 +134,8 @@ describe("cached responses", () => {
 		const each = [
 			["/v1/kv/a?consistent", 0],
 			["/v1/kv/a?index=1&wait=1ms", 0],
+			["/v1/kv/a?index=%31&wait=1ms", 0],
+			["/v1/kv/a?%69ndex=1&wait=1ms", 0],
 			["/v1/health/service/web?cached", 0],
 		] as const;
 		for (const [path, count] of each) expect([path, await read(path)]).toEqual([path, count]);

@@ -23,17 +23,12 @@ type PathCheckResult =
  */
 const plainPathPattern = /^(?:\/[\w:~!$&'()*+,;=@-][\w.:~!$&'()*+,;=@-]*)+\/?$/;
 
-/** Returns whether a path needs neither decoding nor a redirect. */
-export function isPlainPath(rawPath: string): boolean {
-	return plainPathPattern.test(rawPath);
-}
-
 /**
  * Checks and decodes a path. `allowUnprintable` is the `disable_http_unprintable_char_filter` setting. Invalid escapes
  * are always rejected.
  */
 export function checkRequestPath(rawPath: string, allowUnprintable = false): PathCheckResult {
-	if (isPlainPath(rawPath)) return { kind: "good", path: rawPath };
+	if (plainPathPattern.test(rawPath)) return { kind: "good", path: rawPath };
 
 	const path = decodePercent(rawPath);
 	if (path === undefined) {
@@ -45,16 +40,6 @@ export function checkRequestPath(rawPath: string, allowUnprintable = false): Pat
 	// Clean the raw path, not the decoded one, so that a key can contain two slashes in a row if they are escaped.
 	const clean = cleanPath(rawPath);
 	return clean === rawPath ? { kind: "good", path } : { kind: "moved", location: clean };
-}
-
-/**
- * Returns the path that is used to look up a route. Escaped slashes stay escaped, because they are part of a name: as
- * in Consul, `/v1/kv%2Fa` is not below `/v1/kv/`. `path` is the decoded path of `url`.
- */
-export function routedPath(url: string, path: string): string {
-	if (!/%2f/i.test(url)) return path;
-	const [rawPath = ""] = url.split("?", 1);
-	return decodePercent(rawPath.replaceAll(/%2f/gi, "%252F")) ?? path;
 }
 
 /** Resolves `.` and `..`, and removes empty segments. A trailing slash is preserved. */

@@ -27,10 +27,10 @@ export interface Route {
 	/** Whether the body may be large. `body` is then empty, and the handler reads `bodyStream` piece by piece. */
 	readonly streamsBody?: boolean;
 	/**
-	 * Set for routes that are used so often that their common requests bypass node:http and Fastify (see `quick/`). Their
-	 * request and response bodies cannot be streamed.
+	 * Set for routes whose reads may be cached and shared between clients (see `cache/`). Their request and response
+	 * bodies cannot be streamed.
 	 */
-	readonly isQuick?: true;
+	readonly isCacheable?: true;
 	/**
 	 * Replaces the default response to methods that are not in `methods`. It is for routes on which Consul deviates from
 	 * that default.

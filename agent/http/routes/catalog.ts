@@ -28,7 +28,6 @@ import { instanceKey, recordEncoder } from "../handler/shapes.ts";
 export const catalogRoutes: readonly Route[] = [
 	{
 		path: "/v1/catalog/register",
-		isQuick: true,
 		about: { PUT: { summary: "Register a node, with a service and checks" } },
 		methods: {
 			PUT: { permission: "guarded", calls: ["catalog.register"], handle: register, body: registrationObject },
@@ -36,7 +35,6 @@ export const catalogRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/catalog/deregister",
-		isQuick: true,
 		about: { PUT: { summary: "Remove a node, a service or a check" } },
 		methods: {
 			PUT: { permission: "guarded", calls: ["catalog.deregister"], handle: deregister, body: deregistrationObject },
@@ -59,19 +57,19 @@ export const catalogRoutes: readonly Route[] = [
 	{
 		path: "/v1/catalog/nodes",
 		about: { GET: { summary: "List nodes", query: ["catalog"] } },
-		isQuick: true,
+		isCacheable: true,
 		methods: { GET: guardedRead(["catalog.nodes", "coordinate.sortNear"], listNodes) },
 	},
 	{
 		path: "/v1/catalog/services",
 		about: { GET: { summary: "List service names with their tags", query: ["catalog"] } },
-		isQuick: true,
+		isCacheable: true,
 		methods: { GET: guardedRead(["catalog.services", "catalog.service"], listServices) },
 	},
 	{
 		path: "/v1/catalog/service/",
 		about: { GET: { summary: "List the instances of a service", item: "service", query: ["catalog", "tag"] } },
-		isQuick: true,
+		isCacheable: true,
 		methods: { GET: guardedRead(["catalog.service", "coordinate.sortNear"], listInstances) },
 	},
 	{
@@ -83,13 +81,13 @@ export const catalogRoutes: readonly Route[] = [
 				query: ["blocking", "filter"],
 			},
 		},
-		isQuick: true,
+		isCacheable: true,
 		methods: { GET: guardedRead(["catalog.node"], readNodeWithServiceMap) },
 	},
 	{
 		path: "/v1/catalog/node-services/",
 		about: { GET: { summary: "Read a node with a list of its services", item: "node", query: ["blocking", "filter"] } },
-		isQuick: true,
+		isCacheable: true,
 		methods: { GET: guardedRead(["catalog.node"], readNodeWithServiceList) },
 	},
 ];

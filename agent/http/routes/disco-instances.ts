@@ -32,7 +32,7 @@ export const discoInstancesRoutes: readonly Route[] = [
 				query: ["service", "passing", "modes"],
 			},
 		},
-		isQuick: true,
+		isCacheable: true,
 		methods: { GET: { permission: "guarded", calls: ["health.service"], handle: listInstances } },
 	},
 	{

@@ -19,7 +19,7 @@ export const healthRoutes: readonly Route[] = [
 	{
 		path: "/v1/health/node/",
 		about: { GET: { summary: "List the checks of a node", item: "node", query: ["blocking", "filter"] } },
-		isQuick: true,
+		isCacheable: true,
 		methods: {
 			GET: checksOperation("health.node", "Missing node name", (name, read, { endpoints }) =>
 				endpoints.health.node(name, read),
@@ -29,7 +29,7 @@ export const healthRoutes: readonly Route[] = [
 	{
 		path: "/v1/health/checks/",
 		about: { GET: { summary: "List the checks of a service", item: "service", query: ["catalog"] } },
-		isQuick: true,
+		isCacheable: true,
 		methods: {
 			GET: checksOperation("health.checks", "Missing service name", (name, read, { endpoints }) =>
 				endpoints.health.checks(name, read),
@@ -45,7 +45,7 @@ export const healthRoutes: readonly Route[] = [
 				query: ["catalog"],
 			},
 		},
-		isQuick: true,
+		isCacheable: true,
 		methods: {
 			GET: checksOperation("health.state", "Missing check state", (state, read, { endpoints }) =>
 				endpoints.health.state(state, read),
@@ -61,7 +61,7 @@ export const healthRoutes: readonly Route[] = [
 				query: ["catalog", "tag", "passing", "brief"],
 			},
 		},
-		isQuick: true,
+		isCacheable: true,
 		methods: {
 			GET: { permission: "guarded", calls: ["health.service", "coordinate.sortNear"], handle: listInstances },
 		},

@@ -27,10 +27,9 @@ async function statuses(config: Partial<HttpConfig>, method: string, headers: Re
 	const withPort = Object.fromEntries(
 		Object.entries(headers).map(([name, value]) => [name, value.replace("PORT", String(port))]),
 	);
-	// A request with a known length uses the fast path, and one with a chunked body passes through node:http.
-	const quick = await ask(port, method, { ...withPort, ...(method === "GET" ? {} : { "Content-Length": "1" }) });
-	const general = await ask(port, method, { ...withPort, "Transfer-Encoding": "chunked" });
-	return [quick, general];
+	const sized = await ask(port, method, { ...withPort, ...(method === "GET" ? {} : { "Content-Length": "1" }) });
+	const chunked = await ask(port, method, { ...withPort, "Transfer-Encoding": "chunked" });
+	return [sized, chunked];
 }
 
 const refused = [403, 403];

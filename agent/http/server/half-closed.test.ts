@@ -52,42 +52,37 @@ describe.each([
 	["TLS", "busy"],
 	["a Unix socket", "busy"],
 ])("a half-closed client over %s, with an agent that is %s", (transport, load) => {
-	describe.each([
-		["the quick parser", ""],
-		["Fastify", "Keep-Alive: timeout=5\r\n"],
-	])("through %s", (_, header) => {
-		it("gets the responses to all its requests", async () => {
-			const { exchange } = await start(transport, load === "busy");
-			const write = (key: string, headers: string) => request(`PUT /v1/kv/${key}`, headers, "x".repeat(400_000));
+	it("gets the responses to all its requests", async () => {
+		const { exchange } = await start(transport, load === "busy");
+		const write = (key: string) => request(`PUT /v1/kv/${key}`, "", "x".repeat(400_000));
 
-			expect(await exchange(request("PUT /v1/kv/a", header, "1"))).toMatch(/^HTTP\/1.1 200 .*true$/s);
-			expect(await exchange(request("GET /v1/kv/a?raw", header))).toMatch(/\r\n\r\n1$/);
+		expect(await exchange(request("PUT /v1/kv/a", "", "1"))).toMatch(/^HTTP\/1.1 200 .*true$/s);
+		expect(await exchange(request("GET /v1/kv/a?raw"))).toMatch(/\r\n\r\n1$/);
 
-			const pipelined = request("PUT /v1/kv/b", "", "2") + request("PUT /v1/kv/c", header, "3").repeat(2);
-			expect(listStatuses(await exchange(pipelined))).toEqual(["200", "200", "200"]);
+		const pipelined = request("PUT /v1/kv/b", "", "2") + request("PUT /v1/kv/c", "", "3").repeat(2);
+		expect(listStatuses(await exchange(pipelined))).toEqual(["200", "200", "200"]);
 
-			expect(listStatuses(await exchange(write("large", header)))).toEqual(["200"]);
-			expect(await exchange(request("GET /v1/kv/large?raw", header))).toMatch(/\r\n\r\nx{400000}$/);
-			expect(await exchange("")).toBe("");
-		});
+		expect(listStatuses(await exchange(write("large")))).toEqual(["200"]);
+		expect(await exchange(request("GET /v1/kv/large?raw"))).toMatch(/\r\n\r\nx{400000}$/);
+		expect(await exchange("")).toBe("");
+	});
 
-		it("does not keep a blocking query or a stream open", async () => {
-			const { exchange, open, store } = await start(transport, load === "busy");
-			await exchange(request("PUT /v1/kv/a", "", "1"));
-			const waits = ["/v1/kv/a?index=1000&wait=10m", "/v1/kv/a?stream"].map((url) => request(`GET ${url}`, header));
+	it("does not keep a blocking query or a stream open", async () => {
+		const { exchange, open, store } = await start(transport, load === "busy");
+		await exchange(request("PUT /v1/kv/a", "", "1"));
+		const waits = ["/v1/kv/a?index=1000&wait=10m", "/v1/kv/a?stream"].map((url) => request(`GET ${url}`));
 
-			for (const wait of waits) {
-				// The input ends while the request waits. Identical requests share their wait.
-				const sockets = await Promise.all([open(), open(), open()]);
-				for (const socket of sockets) socket.write(wait);
-				await expect.poll(() => store.counts().watchedTopics, { interval: 5 }).toBeGreaterThan(0);
-				await Promise.all(sockets.map((socket) => text(socket.end())));
+		for (const wait of waits) {
+			// The input ends while the request waits. Identical requests share their wait.
+			const sockets = await Promise.all([open(), open(), open()]);
+			for (const socket of sockets) socket.write(wait);
+			await expect.poll(() => store.counts().watchedTopics, { interval: 5 }).toBeGreaterThan(0);
+			await Promise.all(sockets.map((socket) => text(socket.end())));
 
-				// The input has ended before the request begins.
-				expect(listStatuses(await exchange(request("PUT /v1/kv/b", "", "2") + wait))[0]).toBe("200");
-				await expect.poll(() => store.counts().watchedTopics, { interval: 5 }).toBe(0);
-			}
-		});
+			// The input has ended before the request begins.
+			expect(listStatuses(await exchange(request("PUT /v1/kv/b", "", "2") + wait))[0]).toBe("200");
+			await expect.poll(() => store.counts().watchedTopics, { interval: 5 }).toBe(0);
+		}
 	});
 });
 

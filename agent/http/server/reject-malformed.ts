@@ -19,13 +19,7 @@ const notHttp: ErrorResponse = ["400 Bad Request", () => "This is not an HTTP re
 /** Responds to a request that node:http could not parse, and closes its connection. */
 export function rejectMalformed(error: Error, socket: Duplex, headerBytesMax: number): void {
 	const code = errorCode(error);
-	// This is Node's internal reference to the response in progress on this connection, if any.
-	const { _httpMessage: pendingResponse } = socket as { readonly _httpMessage?: { readonly headersSent: boolean } };
-	// Data after a client's last request is ignored, but the response to that request still has to be sent.
-	if (code === "HPE_CLOSED_CONNECTION" && pendingResponse) return;
-
-	// No error can be sent if the connection is broken, or if another response has already started.
-	if (!socket.writable || pendingResponse?.headersSent === true || code === "ECONNRESET" || code === "EPIPE") {
+	if (!socket.writable || code === "ECONNRESET" || code === "EPIPE") {
 		socket.destroy();
 		return;
 	}

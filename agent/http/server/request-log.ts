@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { formatDuration } from "../../../lib/duration.ts";
+import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { decodePercent } from "../handler/query-string.ts";
 import type { Exchange } from "../wire/exchange.ts";
@@ -19,6 +20,11 @@ export function logFinished(exchange: Exchange, elapsedMs: number, logger: Logge
 		latency: formatDuration(elapsedMs),
 		request: requestId(headers),
 	});
+}
+
+/** Logs a request that has failed without a response. */
+export function logFailure(method: string, error: unknown, logger: Logger): void {
+	logger.error("request failed", { method, error: errorMessage(error) });
 }
 
 /** Formats the remote address and port of the connection. */

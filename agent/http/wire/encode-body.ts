@@ -49,22 +49,6 @@ export interface EncodedBody {
 	 * can reuse them.
 	 */
 	readonly blocks?: readonly Block[] | undefined;
-	/**
-	 * How the response was last sent, so that the same bytes can be sent again. Set only for responses that several
-	 * clients may share.
-	 */
-	readonly lastSent?: SentResponse;
-}
-
-/**
- * Records the head with which a response was last sent. If it is sent often, `bytes` holds the head and body in one
- * buffer.
- */
-export interface SentResponse {
-	head: string;
-	/** The end of the head, which contains the date. */
-	end: string;
-	bytes: Buffer | undefined;
 }
 
 /**
@@ -100,35 +84,14 @@ export function encodePieces(
 	if (cached !== undefined) return cached;
 
 	const encoding = encodeUncached(pieces, options, clock);
-	if (!(encoding instanceof Promise)) {
-		const body = makeShareable(encoding);
-		bySource.set(source, body);
-		return body;
+	bySource.set(source, encoding);
+	if (encoding instanceof Promise) {
+		encoding.then(
+			(body) => bySource.set(source, body),
+			() => bySource.delete(source),
+		);
 	}
-
-	const pending = encoding.then(makeShareable);
-	bySource.set(source, pending);
-	pending.then(
-		(body) => bySource.set(source, body),
-		() => bySource.delete(source),
-	);
-	return pending;
-}
-
-/**
- * Returns a copy of a body with a `lastSent` record, so that several clients can share it. The fields are listed
- * explicitly, because a spread with an additional field takes several microseconds.
- */
-function makeShareable({ content, byteLength, contentType, isCompressed, isAscii, blocks }: EncodedBody): EncodedBody {
-	return {
-		content,
-		byteLength,
-		contentType,
-		isCompressed,
-		isAscii,
-		blocks,
-		lastSent: { head: "", end: "", bytes: undefined },
-	};
+	return encoding;
 }
 
 function encodeUncached(

@@ -1,14 +1,34 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { WatchSet } from "../../endpoints/index.ts";
+import type { Route } from "../handler/route.ts";
 import { contentPieces, type EncodedBody } from "./encode-body.ts";
 import { isLarge, writePaced } from "./paced-write.ts";
 import { hasBody, type ReadBody, readBody } from "./read-body.ts";
 
-/**
- * A request and the means to respond to it, regardless of whether it arrived through node:http or on a quick
- * connection.
- */
+/** A request whose route is known. */
+export interface RoutedRequest {
+	readonly exchange: Exchange;
+	readonly route: Route;
+	/** The decoded path. */
+	readonly path: string;
+	/** The text after the `?`. */
+	readonly search: string;
+}
+
+/** A request that has arrived on a client's connection. */
+export interface ClientRequest extends RoutedRequest {
+	readonly exchange: NodeExchange;
+}
+
+/** A complete response, which can be sent to several clients. `headers` alternates names and values. */
+export interface EncodedResponse {
+	readonly status: number;
+	readonly headers: readonly string[];
+	readonly body: EncodedBody | undefined;
+}
+
+/** A request and the means to respond to it. It belongs to one client, or to the cache, which runs it for several. */
 export interface Exchange {
 	readonly method: string;
 	/** Path and query exactly as received. */
@@ -24,11 +44,8 @@ export interface Exchange {
 	readonly watchSet?: WatchSet | undefined;
 	/** Prevents the response from being replayed, because it also depends on something that `watchSet` does not track. */
 	preventCaching?(): void;
-	/**
-	 * Reads a body of at most `sizeMax` bytes (see `readBody`). Returns it synchronously if it has already arrived, and
-	 * undefined if the request has no body.
-	 */
-	body(sizeMax: number): ReadBody | Promise<ReadBody> | undefined;
+	/** Reads a body of at most `sizeMax` bytes (see `readBody`). Returns undefined if the request has no body. */
+	body(sizeMax: number): Promise<ReadBody> | undefined;
 	/** The body as it arrives. */
 	readonly bodyStream: AsyncIterable<Uint8Array>;
 	/**
@@ -53,30 +70,32 @@ export interface Exchange {
 	 * ones.
 	 */
 	stream(status: number, headers: readonly string[], pieces: AsyncIterable<Uint8Array | string>): Promise<void>;
+	/** Closes the connection, because the request has failed without a response. */
+	destroy(): void;
 }
 
 /** Idle time after which TCP keep-alive checks whether the client of a stream is still there. */
-export const keepAliveMs = 60_000;
+const keepAliveMs = 60_000;
 
-/** The listeners for the end of each connection's input. Pipelined requests share one listener on the socket. */
-const inputEndListeners = new WeakMap<Socket, Map<Exchange, () => void>>();
-
-function trackInputEnd(socket: Socket): Map<Exchange, () => void> {
-	const listeners = new Map<Exchange, () => void>();
-	inputEndListeners.set(socket, listeners);
-	socket.once("end", () => {
-		for (const listener of listeners.values()) listener();
-	});
-	return listeners;
+/** A response that will be cached once it is ready. */
+interface PendingCacheEntry {
+	/** Collects what the response depends on. */
+	readonly watchSet: WatchSet;
+	readonly store: (response: EncodedResponse) => void;
 }
 
-/** An exchange through node:http. */
+/** The exchange with one client. */
 export class NodeExchange implements Exchange {
 	readonly #request: IncomingMessage;
 	readonly #response: ServerResponse;
 	/** Stored separately, because Node removes the socket from the request when a connection closes early. */
 	readonly #socket: Socket;
 	#onGone: (() => void) | undefined;
+	#onInputEnd: (() => void) | undefined;
+	/** The socket's idle timeout, which a stream suspends. */
+	#idleTimeoutMs = 0;
+	/** Present as long as the response may be cached. */
+	pendingCacheEntry: PendingCacheEntry | undefined;
 
 	constructor(request: IncomingMessage, response: ServerResponse) {
 		this.#request = request;
@@ -96,7 +115,25 @@ export class NodeExchange implements Exchange {
 		return this.#request.headers;
 	}
 
+	/** The names and values of the headers, as received. */
+	get rawHeaders(): readonly string[] {
+		return this.#request.rawHeaders;
+	}
+
+	get watchSet(): WatchSet | undefined {
+		return this.pendingCacheEntry?.watchSet;
+	}
+
+	preventCaching(): void {
+		this.pendingCacheEntry = undefined;
+	}
+
+	/**
+	 * Reading this disables caching, because a response that depends on the address must not be replayed to other
+	 * clients.
+	 */
 	get remoteAddress(): string {
+		this.preventCaching();
 		return this.#socket.remoteAddress ?? "";
 	}
 
@@ -119,7 +156,7 @@ export class NodeExchange implements Exchange {
 	onGone(listener: (() => void) | undefined): void {
 		if (this.#onGone !== undefined) this.#response.off("close", this.#onGone);
 		this.#onGone = listener;
-		if (listener !== undefined) this.#response.once("close", listener);
+		if (listener !== undefined) this.#response.on("close", listener);
 	}
 
 	get hasInputEnded(): boolean {
@@ -127,15 +164,17 @@ export class NodeExchange implements Exchange {
 	}
 
 	onInputEnd(listener: (() => void) | undefined): void {
-		const listeners = inputEndListeners.get(this.#socket);
-		if (listener === undefined) listeners?.delete(this);
-		else (listeners ?? trackInputEnd(this.#socket)).set(this, listener);
+		if (this.#onInputEnd !== undefined) this.#socket.off("end", this.#onInputEnd);
+		this.#onInputEnd = listener;
+		if (listener !== undefined) this.#socket.on("end", listener);
 	}
 
 	respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		const response = this.#response;
 		if (response.destroyed) return;
 
+		// The end of the input may have cut the request short, and other clients must not get such a response.
+		if (!this.hasInputEnded) this.pendingCacheEntry?.store({ status, headers, body });
 		response.writeHead(status, headers as string[]);
 		if (body === undefined) response.end();
 		else if (typeof body.content === "string") response.end(body.content, body.isAscii ? "latin1" : "utf8");
@@ -148,29 +187,59 @@ export class NodeExchange implements Exchange {
 	}
 
 	async stream(status: number, headers: readonly string[], pieces: AsyncIterable<Uint8Array | string>): Promise<void> {
-		const response = this.#response;
-		if (response.destroyed) return;
+		if (this.isGone) return;
 
+		this.beginStream(status, headers);
+		for await (const piece of pieces) {
+			if (this.isGone) return;
+			this.writeChunk(piece);
+			if (this.needsDrain) await waitForDrain(this.#response);
+		}
+		this.endStream();
+	}
+
+	/** Begins a chunked response. `onDrain` is called whenever `needsDrain` becomes false. */
+	beginStream(status: number, headers: readonly string[], onDrain?: () => void): void {
+		const response = this.#response;
 		response.writeHead(status, headers as string[]);
 		response.flushHeaders();
 
 		// A stream may have no events for a long time, so suspend the idle timeout, except while the client is not reading.
 		// TCP keep-alive detects clients that have disappeared.
 		const socket = this.#socket;
-		const { timeout = 0 } = socket;
+		this.#idleTimeoutMs = socket.timeout ?? 0;
 		socket.setTimeout(0);
 		socket.setKeepAlive(true, keepAliveMs);
-
-		for await (const piece of pieces) {
-			if (response.destroyed) return;
-			if (response.write(piece)) continue;
-			socket.setTimeout(timeout);
-			await waitForDrain(response);
+		response.on("drain", () => {
 			socket.setTimeout(0);
-		}
+			onDrain?.();
+		});
+	}
 
-		socket.setTimeout(timeout);
-		response.end();
+	/** Whether the client must read more before anything else is written. */
+	get needsDrain(): boolean {
+		return this.#response.writableNeedDrain;
+	}
+
+	writeChunk(chunk: Uint8Array | string): void {
+		if (!this.#response.write(chunk)) this.#socket.setTimeout(this.#idleTimeoutMs);
+	}
+
+	endStream(): void {
+		this.#socket.setTimeout(this.#idleTimeoutMs);
+		this.#response.end();
+	}
+
+	/** Gives the request up as if the client had disconnected, and closes the connection in an orderly way. */
+	abandon(): void {
+		const onGone = this.#onGone;
+		this.onGone(undefined);
+		onGone?.();
+		this.#socket.destroySoon();
+	}
+
+	destroy(): void {
+		this.#response.destroy();
 	}
 }
 

@@ -20,7 +20,6 @@ interface Transfer {
 	readonly destination: Writable;
 	/** The socket underneath `destination`, or `destination` itself. */
 	readonly connection: Writable;
-	readonly head: string;
 	readonly body: EncodedBody;
 	readonly parts: readonly (string | Uint8Array)[];
 	readonly onEnd: () => void;
@@ -59,15 +58,15 @@ export function hasRoomFor(body: EncodedBody): boolean {
  * would copy megabytes at a time for each client, and a hundred clients with large responses would block the event
  * loop.
  *
- * Calls `onEnd` when everything has been written, but not if the connection fails. `head` is sent together with the
- * first piece. `connection` is the socket underneath `destination`. Its `close` event is needed because node:http does
- * not always call back for data that it can no longer send.
+ * Calls `onEnd` when everything has been written, but not if the connection fails. `connection` is the socket
+ * underneath `destination`. Its `close` event is needed because node:http does not always call back for data that it
+ * can no longer send.
  */
 export function writePaced(
 	destination: Writable,
 	body: EncodedBody,
 	onEnd: () => void,
-	{ head = "", connection = destination }: { readonly head?: string; readonly connection?: Writable } = {},
+	{ connection = destination }: { readonly connection?: Writable } = {},
 ): void {
 	const count = clientCounts.get(bodyKey(body)) ?? 0;
 	clientCounts.set(bodyKey(body), count + 1);
@@ -76,7 +75,6 @@ export function writePaced(
 	const transfer: Transfer = {
 		destination,
 		connection,
-		head,
 		body,
 		parts: contentPieces(body.content),
 		onEnd,
@@ -137,13 +135,12 @@ function writeBatch(): void {
  * finished.
  */
 function writeNext(transfer: Transfer): void {
-	const { destination, connection, head, onEnd } = transfer;
+	const { destination, connection, onEnd } = transfer;
 	if (transfer.isReleased || connection.destroyed || destination.destroyed || !destination.writable) {
 		release(transfer);
 		return;
 	}
 
-	const isFirst = transfer.part === 0 && transfer.offset === 0;
 	const pieces: Uint8Array[] = [];
 	for (let remainingBytes = bytesPerWrite; remainingBytes > 0; ) {
 		const piece = takePiece(transfer, remainingBytes);
@@ -161,7 +158,6 @@ function writeNext(transfer: Transfer): void {
 
 	// Cork the stream, so that everything is written in one system call.
 	destination.cork();
-	if (isFirst && head !== "") destination.write(head, "latin1");
 	for (const piece of pieces) destination.write(piece);
 	destination.write(last, (error) => {
 		if (error === null || error === undefined) scheduleWrite(transfer);

@@ -8,7 +8,7 @@ import {
 	encodeValue,
 	maybeCompress,
 } from "./encode-body.ts";
-import type { Exchange } from "./exchange.ts";
+import type { EncodedResponse, Exchange } from "./exchange.ts";
 import { hasRoomFor } from "./paced-write.ts";
 
 /** How to encode the response for this client. */
@@ -45,6 +45,12 @@ export function sendWithoutCommonHeaders(exchange: Exchange, reply: Reply): void
 	else write(exchange, reply, body.kind === "bytes" ? encodedBytes(body) : undefined, []);
 }
 
+/** Sends a response that was encoded for another request. The memory limit applies as it does to a new response. */
+export function resend(exchange: Exchange, { status, headers, body }: EncodedResponse): void {
+	if (body === undefined || hasRoomFor(body)) exchange.respond(status, headers, body);
+	else sendTooMuchData(exchange, []);
+}
+
 const tooMuchDataText = "this agent is sending too much data to other clients; try again later";
 const textType = "text/plain; charset=utf-8";
 
@@ -59,7 +65,7 @@ function write(
 	commonHeaders: readonly string[],
 ): void {
 	if (body !== undefined && !hasRoomFor(body)) {
-		write(exchange, empty(503, { "Retry-After": "1" }), encodedText(tooMuchDataText, textType), commonHeaders);
+		sendTooMuchData(exchange, commonHeaders);
 		return;
 	}
 
@@ -72,6 +78,10 @@ function write(
 	}
 
 	exchange.respond(reply.status, headers, body);
+}
+
+function sendTooMuchData(exchange: Exchange, commonHeaders: readonly string[]): void {
+	write(exchange, empty(503, { "Retry-After": "1" }), encodedText(tooMuchDataText, textType), commonHeaders);
 }
 
 /** Returns all headers of a response. The reply's headers replace common headers with the same name. */

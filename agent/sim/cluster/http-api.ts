@@ -1,13 +1,17 @@
+import { assert } from "../../../lib/errors.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { GuardedEndpoints } from "../../endpoints/index.ts";
-import { createReadCache, type QuickRequestHandler, type ReadCache, Versions } from "../../http/cache/index.ts";
+import { createReadCache, type ReadCache, Versions } from "../../http/cache/index.ts";
 import type { CacheOptions, HttpServerOptions } from "../../http/handler/options.ts";
-import { QuickConnection, type QuickDependencies } from "../../http/quick/quick-connection.ts";
-import { createDispatcher, createQuickDispatch } from "../../http/server/listener.ts";
+import type { Route } from "../../http/handler/route.ts";
+import { createRoutes } from "../../http/routes/routes.ts";
+import { createDispatcher } from "../../http/server/create-dispatcher.ts";
+import { type Dispatcher, dispatch } from "../../http/server/dispatch.ts";
 import { createOpenRequests } from "../../http/server/open-requests.ts";
+import type { ClientRequest } from "../../http/wire/exchange.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import type { ClientWorld } from "./clients.ts";
-import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";
+import { type HttpResponse, SimulatedRequest } from "./simulated-request.ts";
 import type { StartedServer } from "./workloads.ts";
 
 /** Bugs that a test can plant in the caches, to check that the simulation finds them. */
@@ -30,17 +34,6 @@ interface ApiResponse extends HttpResponse {
 const sendDelayMsMax = { idle: 2, busy: 200 };
 const waits = { waitDefaultMs: 300_000, waitMaxMs: 600_000 };
 
-/**
- * Callbacks that simulated connections do not need, because they are never handed over to node:http, and are never
- * throttled.
- */
-const connectionStubs: Omit<QuickDependencies, "tryHandle"> = {
-	handOver: () => undefined,
-	onClosed: () => undefined,
-	headEnd: SimulatedSocket.headEnd,
-	afterCooldown: () => undefined,
-};
-
 interface HttpApiDependencies extends StartedServer {
 	readonly endpoints: GuardedEndpoints;
 	readonly permissions: ServerPermissions | undefined;
@@ -50,7 +43,8 @@ interface HttpApiDependencies extends StartedServer {
 /** The HTTP API of a simulated server. It uses the agent's real cache; only the sockets are simulated. */
 export class HttpApi {
 	readonly #world: ClientWorld;
-	readonly #take: QuickRequestHandler;
+	readonly #dispatcher: Dispatcher;
+	readonly #routes: readonly Route[];
 	readonly #cache: ReadCache;
 
 	constructor(world: ClientWorld, deps: HttpApiDependencies) {
@@ -66,13 +60,14 @@ export class HttpApi {
 			new Promise<void>((resolve) => {
 				clock.after(world.between(0, world.chance(0.5) ? sendDelayMsMax.busy : sendDelayMsMax.idle), resolve);
 			});
-		this.#take = createQuickDispatch(options, { ...createSimulatedDispatcher(options), throttle: { next } });
+		this.#dispatcher = { ...createSimulatedDispatcher(options), throttle: { next } };
+		this.#routes = createRoutes(options).filter(({ isCacheable }) => isCacheable);
 
 		this.#cache = createReadCache({
-			tryHandle: this.#take,
+			handle: (request) => dispatch(request, this.#dispatcher),
 			versions,
 			mayShare: options.cache.mayServeReads,
-			findDurationRecorder: () => () => undefined,
+			recordDuration: () => undefined,
 			waitLimits: waits,
 			clock,
 			random: () => world.random.next(),
@@ -82,27 +77,20 @@ export class HttpApi {
 	/** Reads through the cache. Returns undefined if the server does not respond in time. */
 	async read(url: string, timeoutMs: number): Promise<ApiResponse | undefined> {
 		let isCached = false;
-		const socket = new SimulatedSocket();
-		new QuickConnection(socket.socket, {
-			...connectionStubs,
-			tryHandle: this.#cache.tryHandle,
-			tryReplay: (question, connection) => {
-				isCached = this.#cache.tryReplay?.(question, connection) === true;
-				return isCached;
-			},
-		});
-
 		const response = await new Promise<HttpResponse | undefined>((resolve) => {
-			const timer = this.#world.clock.after(timeoutMs, () => {
-				socket.onResponse = undefined;
-				socket.emit("close");
-				resolve(undefined);
-			});
-			socket.onResponse = (received) => {
+			const timer = this.#world.clock.after(timeoutMs, () => simulated.destroy());
+			let isServing = true;
+			const simulated = new SimulatedRequest(url, (received) => {
+				// Only a cached response is sent before `tryServe` returns.
+				isCached = isServing;
 				timer.cancel();
 				resolve(received);
-			};
-			socket.request(url, "");
+			});
+
+			const request = this.#route(simulated);
+			const isServed = this.#cache.tryServe(request);
+			isServing = false;
+			if (!isServed) void dispatch(request, this.#dispatcher);
 		});
 
 		return response && { ...response, isCached };
@@ -110,12 +98,18 @@ export class HttpApi {
 
 	/** Reads directly from the state, bypassing the cache. */
 	readState(url: string): Promise<HttpResponse | undefined> {
-		const socket = new SimulatedSocket();
-		new QuickConnection(socket.socket, { ...connectionStubs, tryHandle: this.#take });
 		return new Promise((resolve) => {
-			socket.onResponse = resolve;
-			socket.request(url, "");
+			void dispatch(this.#route(new SimulatedRequest(url, resolve)), this.#dispatcher);
 		});
+	}
+
+	#route({ exchange }: SimulatedRequest): ClientRequest {
+		const [path = "", search = ""] = exchange.url.split("?");
+		const route = this.#routes.find((each) =>
+			each.path.endsWith("/") ? path.startsWith(each.path) : path === each.path,
+		);
+		assert(route !== undefined, "the simulation must read only from cacheable routes");
+		return { exchange, route, path, search };
 	}
 }
 
@@ -137,7 +131,7 @@ function sabotagedStore({
 
 type OptionsWithCache = HttpServerOptions & { readonly cache: CacheOptions };
 
-function createSimulatedDispatcher(options: HttpServerOptions): ReturnType<typeof createDispatcher> {
+function createSimulatedDispatcher(options: HttpServerOptions): Dispatcher {
 	return createDispatcher(options, createOpenRequests(), () => ({ rpc: undefined, https: undefined }));
 }
 

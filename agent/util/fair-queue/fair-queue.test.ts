@@ -208,3 +208,17 @@ describe("FairQueue", () => {
 		while (queue.length > 0) loop.turn();
 	});
 });
+
+it("leaves up to 15 turns in a row to new connections, and then runs requests again", () => {
+	const queue = newQueue();
+	loop.turn();
+	fillTurn(queue);
+	for (const each of connections(20, "a")) queue.enqueue(each);
+
+	const durations = Array.from({ length: 32 }, () => {
+		queue.makeRoomForConnections();
+		return loop.turn();
+	});
+	expect(durations).toEqual([1, 2].flatMap(() => [...Array(15).fill(0), 4]));
+	expect(loop.turn()).toBe(4);
+});

@@ -9,6 +9,8 @@ import { Lane } from "./lane.ts";
 const turnMsMax = 4;
 /** Maximum number of requests that run in one turn of the event loop. */
 const runsPerTurnMax = 64;
+/** Maximum number of turns in a row that run no request, because new connections are arriving. */
+const acceptingTurnsMax = 15;
 /** The CPU time that each client is credited with in each round. */
 const quantumMs = 1;
 /**
@@ -109,6 +111,10 @@ export class FairQueue {
 	#pendingSteps = 0;
 	/** Whether the next call of `#step` is the first of its turn. */
 	#isNewTurn = false;
+	/** Whether a connection was accepted since the last turn began. */
+	#hasAccepted = false;
+	/** Number of turns in a row, including this one, that were left to new connections. */
+	#acceptingTurns = 0;
 	/** The request that ran last, until its time has been charged to its client. */
 	#running: { readonly client: Client; readonly startMs: number } | undefined;
 
@@ -175,6 +181,15 @@ export class FairQueue {
 		if (this.#pendingSteps === 0) this.#schedule();
 	}
 
+	/**
+	 * Call this for each new connection. Node accepts only one in each turn, and a busy agent manages a few hundred turns
+	 * per second, but thousands of clients connect at the same time after a restart. So the next turn runs no queued
+	 * request, which makes it short.
+	 */
+	makeRoomForConnections(): void {
+		this.#hasAccepted = true;
+	}
+
 	readonly #onYield = (): void => {
 		this.#busySinceMs = undefined;
 		this.#lastYieldAtMs = this.#clock.monotonicMs();
@@ -211,17 +226,24 @@ export class FairQueue {
 	/** Runs one queued request, unless the turn's time is up. The last step of a turn schedules the next turn. */
 	readonly #step = (): void => {
 		const nowMs = this.#clock.monotonicMs();
-		if (this.#isNewTurn) this.#lastYieldAtMs = nowMs;
-		this.#isNewTurn = false;
+		if (this.#isNewTurn) this.#beginTurn(nowMs);
 
 		this.#charge(nowMs);
 		this.#pendingSteps--;
-		if (this.#pendingSteps > 0 && nowMs - this.#lastYieldAtMs < turnMsMax) this.#runNext(nowMs);
+		const hasTime = this.#acceptingTurns === 0 && nowMs - this.#lastYieldAtMs < turnMsMax;
+		if (this.#pendingSteps > 0 && hasTime) this.#runNext(nowMs);
 
 		if (this.#pendingSteps > 0) return;
 		if (this.#waitingCount > 0) this.#schedule();
 		else this.#clients.clear();
 	};
+
+	#beginTurn(nowMs: number): void {
+		this.#isNewTurn = false;
+		this.#lastYieldAtMs = nowMs;
+		this.#acceptingTurns = this.#hasAccepted && this.#acceptingTurns < acceptingTurnsMax ? this.#acceptingTurns + 1 : 0;
+		this.#hasAccepted = false;
+	}
 
 	/** Subtracts the time that the last request took from its client's credit. */
 	#charge(nowMs: number): void {

@@ -1,7 +1,7 @@
 import { parseUint64 } from "../../../agent/http/handler/numbers.ts";
-import { checkRequestPath, cleanPath, routedPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
+import { checkRequestPath, cleanPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
 import { parseQueryString, type Query } from "../../../agent/http/handler/query-string.ts";
-import { parseQuickRequest, withEscapedUrl } from "../../../agent/http/quick/quick-request.ts";
+import { withEscapedUrl } from "../../../agent/http/server/escape-url.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import { recorded } from "../samples.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";
@@ -19,18 +19,10 @@ export const target: Target = {
 		yield request("GET http://a:80/v1/kv/%2Fa//b/../c?index=7&wait=1m30s&filter=a%20in+b&stale", "Accept: */*\r\n");
 	},
 	run(input, nextPass) {
-		const quick = parseQuickRequest(input, undefined);
-		if (quick !== undefined) {
-			const again = parseQuickRequest(input, quick.head);
-			if (again?.url !== quick.url || again.sizeBytes !== quick.sizeBytes)
-				throw new Error("the known head changes the request");
-		}
-
 		withEscapedUrl(input);
 		const [, url = ""] = input.toString("latin1").split(/[ \r\n]/, 2);
 		const [rawPath = "", search = ""] = withoutOrigin(url).split("?", 2);
 		const verdict = checkRequestPath(rawPath);
-		if (verdict.kind === "good") routedPath(url, verdict.path);
 
 		const query = parseQueryString(search);
 		nextPass();

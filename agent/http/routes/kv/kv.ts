@@ -38,7 +38,7 @@ export function kvRoutes(valueBytesMax: number): readonly Route[] {
 				},
 			},
 			bodyBytesMax: valueBytesMax,
-			isQuick: true,
+			isCacheable: true,
 			methods: {
 				GET: { permission: "guarded", calls: ["kv.get", "kv.list", "kv.keys"], handle: get },
 				PUT: { permission: "guarded", calls: ["kv.write"], handle: put },

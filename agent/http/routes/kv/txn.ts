@@ -31,7 +31,6 @@ export function txnRoutes(bodyBytesMax: number): readonly Route[] {
 			path: "/v1/txn",
 			about: { PUT: { summary: "Run up to 128 operations atomically", query: ["modes"] } },
 			bodyBytesMax,
-			isQuick: true,
 			methods: { PUT: { permission: "guarded", calls: ["txn.run"], handle: run, body: operationList } },
 		},
 	];
