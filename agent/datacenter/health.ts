@@ -30,10 +30,6 @@ export function healthEndpoints(server: Server): HealthEndpoints {
 			const select = instanceSelector(server.selections, options);
 			return server.read(options, (watchSet) => andThen(visibleInstances(server, name, watchSet), select));
 		},
-		serviceNow: (name, options) => {
-			const select = instanceSelector(server.selections, options);
-			return server.readNow(options, () => andThen(visibleInstances(server, name), select));
-		},
 		state: (status, options) =>
 			server.read(options, (watchSet) =>
 				inSlices(store.checksInState(status, watchSet, options.nodeMeta), server.clock),

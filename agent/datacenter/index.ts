@@ -10,7 +10,6 @@ export {
 	ConsumerLog,
 	consumerEndpoints,
 	encodeRenewal,
-	type LookupPeriod,
 	parseSubject,
 	parseTrafficQuestion,
 	routeTrafficBody,

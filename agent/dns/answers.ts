@@ -225,7 +225,7 @@ export function soaRecord(zone: string, soa: DnsConfig["soa"], nowMs: number): D
 }
 
 /** Returns the key of the instance's SRV record. Instances with the same key have the same record. */
-export function srvKey(instance: InstanceRecord, context: AnswerContext): string {
+function srvKey(instance: InstanceRecord, context: AnswerContext): string {
 	const { node, service } = instance;
 	const address = chooseAddress(service.address, serviceAddresses(instance), context);
 	return `${node.node}\0${address}\0${choosePort(instance, context.wan)}`;
@@ -244,7 +244,7 @@ type ResolvedAddress =
  * Returns the service's address, or the node's if the service has none. The node's address is also used if the
  * service's address is the queried name itself, which would create a loop.
  */
-export function resolveInstanceAddress(instance: InstanceRecord, context: AnswerContext): ResolvedAddress {
+function resolveInstanceAddress(instance: InstanceRecord, context: AnswerContext): ResolvedAddress {
 	const serviceAddress = chooseAddress(instance.service.address, serviceAddresses(instance), context);
 	if (serviceAddress === "") return resolveNodeAddress(instance.node, context);
 
@@ -306,7 +306,7 @@ function choosePort({ service }: InstanceRecord, wan: boolean): number {
 	return translated === undefined || translated.port === 0 ? service.port : translated.port;
 }
 
-export type SrvContent = Extract<RecordData, { readonly kind: "SRV" }>;
+type SrvContent = Extract<RecordData, { readonly kind: "SRV" }>;
 
 /** Maximum value of the numbers in an SRV record (RFC 2782). */
 const srvNumberMax = 65_535;
@@ -315,7 +315,7 @@ const srvNumberMax = 65_535;
  * Returns the content of the instance's SRV record. If no record can express it, reports the instance and returns
  * undefined.
  */
-export function srvContent(
+function srvContent(
 	instance: InstanceRecord,
 	resolved: ResolvedAddress,
 	nodeName: string,
@@ -350,11 +350,7 @@ function srvTarget(resolved: ResolvedAddress, nodeName: string, context: AnswerC
 }
 
 /** Reports an instance that is left out of the answer. */
-export function reportOmittedInstance(
-	{ node, service }: InstanceRecord,
-	reason: string,
-	{ onLeftOut }: AnswerContext,
-): void {
+function reportOmittedInstance({ node, service }: InstanceRecord, reason: string, { onLeftOut }: AnswerContext): void {
 	onLeftOut?.(`service ${JSON.stringify(service.id)} on node ${JSON.stringify(node.node)}`, reason);
 }
 
@@ -369,7 +365,7 @@ export function instanceWeight({ service, checks }: InstanceRecord): number {
  * Returns whether the address belongs in the answer to a question of this type. As in Consul, SRV, NS and TXT questions
  * get both address families.
  */
-export function matchesQuestionType(address: IpAddress, type: number): boolean {
+function matchesQuestionType(address: IpAddress, type: number): boolean {
 	switch (type) {
 		case recordType.ANY:
 		case recordType.SRV:

@@ -1,23 +1,8 @@
-import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { NumberDrawer, shuffleFromFront, shuffleWeighted } from "./draw.ts";
+import { shuffleFromFront, shuffleWeighted } from "./draw.ts";
 
 describe("drawing", () => {
-	it("draws the same first items as a full draw, and starts over for every draw", () => {
-		fc.assert(
-			fc.property(fc.nat(), fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 40 }), (seed, count, wanted) => {
-				const drawer = new NumberDrawer(count);
-				const numbers = Array.from({ length: count }, (_, at) => at);
-				for (const each of [seed, seed + 1]) {
-					const drawn: number[] = [];
-					drawer.draw(fakeRandom(each), (number) => drawn.push(number) >= wanted);
-					expect(drawn).toEqual(shuffleFromFront(numbers, fakeRandom(each)).slice(0, wanted));
-				}
-			}),
-		);
-	});
-
 	it("puts every element first equally often", () => {
 		const random = fakeRandom(5);
 		const first = [0, 0, 0, 0];

@@ -60,7 +60,7 @@ interface SizeLimits {
 }
 
 /** Returns the size limits. `udpSizeBytes` is the size that the client advertised with EDNS, if any. */
-export function sizeLimitsFor(transport: "udp" | "tcp", udpSizeBytes: number | undefined): SizeLimits {
+function sizeLimitsFor(transport: "udp" | "tcp", udpSizeBytes: number | undefined): SizeLimits {
 	if (transport === "tcp") return { untruncatedBytesMax: tcpBytesMax, searchBytesMax: tcpBytesMax, isPlain: false };
 	const bytesMax = Math.min(datagramBytesMax, Math.max(plainUdpBytesMax, udpSizeBytes ?? 0));
 	return {
@@ -76,7 +76,7 @@ export function udpAnswersMax(udpAnswerLimit: number): number {
 }
 
 /** Returns the maximum number of answers. The rest are dropped before the size is checked. */
-export function answersMaxFor(transport: "udp" | "tcp", isSrv: boolean): number {
+function answersMaxFor(transport: "udp" | "tcp", isSrv: boolean): number {
 	return answersMax[isSrv ? (`${transport}Srv` as const) : transport];
 }
 
@@ -84,7 +84,7 @@ export function answersMaxFor(transport: "udp" | "tcp", isSrv: boolean): number 
  * If a message exceeds the limit by more than this, Consul finds the number of records to keep by binary search.
  * Otherwise it removes one record at a time.
  */
-export const stepwiseBytesMax = 100;
+const stepwiseBytesMax = 100;
 
 /**
  * Removes answers until the message fits, in the same steps as Consul. As in Consul, unneeded additional records are

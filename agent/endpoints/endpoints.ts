@@ -125,15 +125,6 @@ export interface HealthEndpoints {
 			readonly nodeMeta?: StringMap;
 		},
 	): Promise<Result<readonly InstanceRecord[]>>;
-	/**
-	 * Synchronous form of `service` with `minIndex` 0, for callers that handle tens of thousands of requests per second.
-	 * Returns undefined if the result is not available immediately or if `service` would fail; call `service` in that
-	 * case.
-	 */
-	serviceNow?(
-		name: string,
-		options: ReadOptions & { readonly tags?: readonly string[] },
-	): Result<readonly InstanceRecord[]> | undefined;
 	// Returns the checks that have this status.
 	state(
 		status: string,

@@ -56,7 +56,7 @@ const methodKinds = {
 		service: "read",
 		node: "read",
 	},
-	health: { node: "read", checks: "read", service: "read", serviceNow: "here", state: "read", byAddress: "read" },
+	health: { node: "read", checks: "read", service: "read", state: "read", byAddress: "read" },
 	kv: {
 		write: "write",
 		get: "read",

@@ -25,11 +25,6 @@ export interface Server {
 		options: ReadOptions,
 		query: (watchSet: WatchSet | undefined) => MaybePromise<QueryResult<Value>>,
 	): Promise<Result<Value>>;
-	/** Reads once from this server's state. Returns undefined if `read` would have to wait or might fail. */
-	readNow<Value>(
-		options: ReadOptions,
-		query: (watchSet: undefined) => MaybePromise<QueryResult<Value>>,
-	): Result<Value> | undefined;
 	/**
 	 * Resolves when the command is durable and applied. If the state machine rejects the command, fails with its error.
 	 */

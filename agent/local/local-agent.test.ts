@@ -657,7 +657,6 @@ describe("local agent", () => {
 			const confirm = (address: string) =>
 				Promise.all([register(agent, { ...shop, address }, [], api), clock.advanceAsync(3_000)]);
 			expect([await ask("shop"), await ask("vm")]).toEqual(["NO_LEADER", [expect.any(String)]]);
-			expect(health.serviceNow?.("shop", read)).toBeUndefined();
 
 			await confirm("172.17.0.2");
 			expect(await ask("shop")).toEqual(["172.17.0.2 "]);

@@ -129,21 +129,6 @@ describe("reads and writes", () => {
 		expect((await endpoints.catalog.nodes({ ...at, consistency: "stale" })).value).toEqual([]);
 	});
 
-	it("reads a service synchronously only if a read would have no reason to wait or to fail", async () => {
-		const { endpoints, log } = await startServer();
-		await endpoints.catalog.register(registration("n1", { service: service("web", { tags: ["Blue"] }) }), write);
-		const now = endpoints.health.serviceNow;
-		const tagged = { ...at, tags: ["blue"] };
-		expect(now?.("web", tagged)).toEqual(await endpoints.health.service("web", tagged));
-		expect(now?.("web", tagged)?.value).toHaveLength(1);
-		expect(now?.("web", { ...at, datacenter: "dc9" })).toBeUndefined();
-		expect(now?.("web", { ...at, consistency: "consistent" })).toBeUndefined();
-		await log.close();
-		expect(log.state().knownLeader).toBe(false);
-		expect(now?.("web", at)).toBeUndefined();
-		expect(now?.("web", { ...at, consistency: "stale" })?.value).toHaveLength(1);
-	});
-
 	it("says that failed to store network coordinates without a leader", async () => {
 		const lines: string[] = [];
 		const clock = new FakeClock();
@@ -263,6 +248,6 @@ it.each([
 	log.state = () => ({ ...current, isOutdated: true, downtimeMs });
 
 	const stale = { ...at, consistency: "stale" } as const;
-	const results = [await endpoints.kv.get("a", stale), endpoints.health.serviceNow?.("web", stale)];
+	const results = [await endpoints.kv.get("a", stale), await endpoints.health.service("web", stale)];
 	expect(results.map((result) => (result?.lastContactMs ?? 0) / 86_400_000)).toEqual([days, days]);
 });

@@ -140,25 +140,6 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return { index, value, knownLeader: state.knownLeader, lastContactMs: stateAgeMs(state) };
 		},
 
-		// The synchronous fast path. It returns undefined whenever the read would have to wait or fail, and the caller then
-		// falls back to `read`.
-		readNow({ datacenter: requested, consistency }, query) {
-			const isOtherDatacenter = requested !== "" && requested !== datacenter;
-			if (consistency === "consistent" || isOtherDatacenter) return undefined;
-
-			const state = log.state();
-			const { knownLeader, isLeaseOver = false } = state;
-			if (consistency !== "stale") {
-				const isUnconfirmedLeader = !knownLeader || isLeaseOver || options.leadership?.isLeader() === false;
-				if (isUnconfirmedLeader) return undefined;
-			}
-
-			const result = query(undefined);
-			return result instanceof Promise
-				? undefined
-				: { index: result.index, value: result.value, knownLeader, lastContactMs: stateAgeMs(state) };
-		},
-
 		async write(writeOptions, command) {
 			return (await server.apply(writeOptions, command)).result.value;
 		},

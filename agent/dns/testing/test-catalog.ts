@@ -117,7 +117,6 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 				checks: unexpected,
 				state: unexpected,
 				service: (name, options) => read(options, () => findInstances(name, options)),
-				serviceNow: (name, options) => readNow(options, () => findInstances(name, options)),
 				byAddress: (address, options) =>
 					read(options, () =>
 						[...services.values()].filter((service) => addressKey(service.address) === address).map(toInstance),

@@ -91,7 +91,6 @@ describe("reads", () => {
 		["catalog.services", catalogRules.services, [[["web"]], [["db"]]], []],
 		["catalog.service", catalogRules.service, instances, ["web"]],
 		["health.service", healthRules.service, instances, ["web"]],
-		["health.serviceNow", healthRules.serviceNow, instances, ["web"]],
 		["health.byAddress", healthRules.byAddress, instances, ["10.0.0.1"]],
 		["health.node", healthRules.node, checkLists, ["n1"]],
 		["health.checks", healthRules.checks, checkLists, ["web"]],
@@ -123,6 +122,5 @@ describe("reads", () => {
 
 	test("a missing result stays missing", () => {
 		expect(runStep(catalogRules.node, "redact", reader(), { index: 7 }, "n2", {})).toEqual({ index: 7 });
-		expect(runStep(healthRules.serviceNow, "redact", reader(), undefined, "web", {})).toBeUndefined();
 	});
 });

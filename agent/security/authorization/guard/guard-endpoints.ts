@@ -143,9 +143,6 @@ function guardMethod({ family, name, method, rule }: GuardedMethod, { permission
 	const resolveRequester = (token: string): MaybePromise<Requester> =>
 		andThen(permissions.getPermissions(token), (found) => new Requester(found, token !== "", deps));
 
-	// `health.serviceNow` must return synchronously, so it cannot wait for a token lookup.
-	if (name === "serviceNow") return guardSyncRead(method, rule, resolveRequester);
-
 	if (!isRead(family, name)) {
 		return async (...args) => {
 			const requester = await resolveRequester(requestToken(args));
@@ -221,25 +218,4 @@ function withAuthor(args: readonly unknown[], requester: Requester): unknown[] {
 /** Returns whether the method is a read, which can safely be retried after its token's permissions change. */
 function isRead(family: Family, name: string): boolean {
 	return family === "event" ? name === "list" : findMethodKind(family, name) === "read";
-}
-
-/**
- * Guards a synchronous method that returns undefined if it has no immediate result. The guard also returns undefined if
- * the token lookup has to wait or the request is denied. The caller then falls back to the asynchronous method, which
- * reports any error.
- */
-function guardSyncRead(
-	method: AnyMethod,
-	rule: AnyRule,
-	resolveRequester: (token: string) => MaybePromise<Requester>,
-): AnyMethod {
-	return (...args) => {
-		try {
-			const requester = resolveRequester(requestToken(args));
-			return requester instanceof Promise ? undefined : applyRule(method, rule, requester, args);
-		} catch (error) {
-			if (error instanceof DiscoError) return undefined;
-			throw error;
-		}
-	};
 }

@@ -13,11 +13,6 @@ export const healthRules: FamilyRules<"health"> = {
 	checks: { redact: filterChecks },
 	state: { redact: filterChecks },
 	service: { redact: filterInstances },
-	// The synchronous version of `service`. Its result is undefined if it is not available immediately.
-	serviceNow: {
-		redact: (requester, result, name, options) =>
-			result && unlessPending(filterInstances(requester, result, name, options)),
-	},
 	byAddress: {
 		redact: (requester, result, _address, { filter: expression }) =>
 			filterReadable(requester, result, mayReadInstance(requester), {
@@ -49,9 +44,4 @@ function filterInstances(
 		expression: options.filter,
 		compile: requester.deps.filters.instance,
 	});
-}
-
-/** Returns undefined if the result is not ready yet, so that the caller falls back to the asynchronous method. */
-function unlessPending<Value>(value: Value | Promise<Value>): Value | undefined {
-	return value instanceof Promise ? undefined : value;
 }

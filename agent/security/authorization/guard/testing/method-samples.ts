@@ -56,7 +56,6 @@ export function methodSamples(ids: SampleIds): Samples {
 			node: ["n1", read],
 			checks: ["web", read],
 			service: ["web", read],
-			serviceNow: ["web", read],
 			state: ["any", read],
 			byAddress: ["10.0.0.1", read],
 		},
