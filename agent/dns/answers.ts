@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { formatIpAddress, type IpAddress, ipAddressHex, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { DnsConfig } from "../config/index.ts";
 import type { CheckRecord, InstanceRecord, NodeRecord, ServiceAddress, StringMap } from "../endpoints/index.ts";
@@ -74,13 +75,14 @@ export function isServed(instance: InstanceRecord, onlyPassing: boolean): boolea
  * requested type.
  */
 export function namesToFollow(instances: readonly InstanceRecord[], context: AnswerContext): readonly string[] {
-	const addresses = instances.map((instance) => resolveInstanceAddress(instance, context));
-	const names = addresses.flatMap((resolved) => (resolved.kind === "name" ? [resolved.name] : []));
-	if (context.type === recordType.SRV) return [...new Set(names)];
-	const hasAddress = addresses.some(
-		(resolved) => resolved.kind === "address" && matchesQuestionType(resolved.address, context.type),
-	);
-	return hasAddress ? [] : names.slice(0, 1);
+	const isSrv = context.type === recordType.SRV;
+	const names: string[] = [];
+	for (const instance of instances) {
+		const resolved = resolveInstanceAddress(instance, context);
+		if (resolved.kind === "name") names.push(resolved.name);
+		else if (!isSrv && resolved.kind === "address" && matchesQuestionType(resolved.address, context.type)) return [];
+	}
+	return isSrv && names.length > 1 ? [...new Set(names)] : names.slice(0, 1);
 }
 
 /**
@@ -104,7 +106,7 @@ export function serviceAddressAnswers(
 		if (resolved.kind === "nowhere") reportOmittedInstance(instance, resolved.reason, context);
 		if (resolved.kind !== "address" || !matchesQuestionType(resolved.address, context.type)) continue;
 
-		const key = ipAddressHex(resolved.address);
+		const key = resolved.address.hex;
 		if (seen.has(key)) continue;
 		seen.add(key);
 		answers.push(addressRecord(context.owner, resolved.address, context.ttlSeconds));
@@ -234,7 +236,7 @@ function srvKey(instance: InstanceRecord, context: AnswerContext): string {
 /** Where an instance or node can be reached. */
 type ResolvedAddress =
 	/** An IP address. If `encoded` is set, the SRV target is the hex-encoded address instead of the node's name. */
-	| { readonly kind: "address"; readonly address: IpAddress; readonly encoded: boolean }
+	| { readonly kind: "address"; readonly address: ParsedAddress; readonly encoded: boolean }
 	/** A host name, which still has to be resolved. */
 	| { readonly kind: "name"; readonly name: string }
 	/** Neither an IP address nor a host name, so the instance or node is left out of answers. */
@@ -248,7 +250,7 @@ function resolveInstanceAddress(instance: InstanceRecord, context: AnswerContext
 	const serviceAddress = chooseAddress(instance.service.address, serviceAddresses(instance), context);
 	if (serviceAddress === "") return resolveNodeAddress(instance.node, context);
 
-	const address = parseIpAddress(serviceAddress);
+	const address = parseAddress(serviceAddress);
 	if (address !== undefined) return { kind: "address", address, encoded: true };
 
 	if (withoutTrailingDot(serviceAddress) === context.owner) {
@@ -262,10 +264,29 @@ function resolveInstanceAddress(instance: InstanceRecord, context: AnswerContext
 
 function resolveNodeAddress(node: NodeRecord, context: AnswerContext): ResolvedAddress {
 	const text = chooseAddress(node.address, node.taggedAddresses ?? noAddresses, context);
-	const address = parseIpAddress(text);
+	const address = parseAddress(text);
 	// The node's name resolves to its main address, so a tagged address has to be encoded in the SRV target.
 	if (address !== undefined) return { kind: "address", address, encoded: text !== node.address };
 	return parseHostName(text);
+}
+
+/** An IP address with its hex digits, which identify it and are part of its SRV target. */
+interface ParsedAddress extends IpAddress {
+	readonly hex: string;
+}
+
+/** Each question needs the addresses of its instances again, and parsing them would take most of its time. */
+const parsedAddresses = new BoundedMap<string, ParsedAddress>({ entriesMax: 10_000 });
+
+function parseAddress(text: string): ParsedAddress | undefined {
+	const known = parsedAddresses.peek(text);
+	if (known !== undefined) return known;
+
+	const address = parseIpAddress(text);
+	if (address === undefined) return undefined;
+	const parsed = { version: address.version, bytes: address.bytes, hex: ipAddressHex(address) };
+	parsedAddresses.set(text, parsed);
+	return parsed;
 }
 
 function parseHostName(text: string): ResolvedAddress {
@@ -285,7 +306,11 @@ function withoutTrailingDot(name: string): string {
  * For names in another datacenter, `wan` replaces the address itself, `wan_ipv4` replaces `lan_ipv4`, and `wan_ipv6`
  * replaces `lan_ipv6`, if they are set. So `lan_ipv4` still wins over a plain `wan`, as observed in Consul.
  */
-function chooseAddress(address: string, tagged: StringMap, { type, wan }: Pick<AnswerContext, "type" | "wan">): string {
+function chooseAddress(
+	address: string,
+	tagged: Partial<StringMap>,
+	{ type, wan }: Pick<AnswerContext, "type" | "wan">,
+): string {
 	const plain = wan ? (tagged["wan"] ?? address) : address;
 	const ipv4 = (wan ? tagged["wan_ipv4"] : undefined) ?? tagged["lan_ipv4"] ?? "";
 	const ipv6 = (wan ? tagged["wan_ipv6"] : undefined) ?? tagged["lan_ipv6"] ?? "";
@@ -296,9 +321,16 @@ function chooseAddress(address: string, tagged: StringMap, { type, wan }: Pick<A
 
 const noAddresses: StringMap = Object.freeze({});
 
-function serviceAddresses({ service }: InstanceRecord): StringMap {
+function serviceAddresses({ service }: InstanceRecord): Partial<StringMap> {
 	if (service.taggedAddresses === null) return noAddresses;
-	return Object.fromEntries(Object.entries(service.taggedAddresses).map(([tag, { address }]) => [tag, address]));
+	const { wan, wan_ipv4, wan_ipv6, lan_ipv4, lan_ipv6 } = service.taggedAddresses;
+	return {
+		wan: wan?.address,
+		wan_ipv4: wan_ipv4?.address,
+		wan_ipv6: wan_ipv6?.address,
+		lan_ipv4: lan_ipv4?.address,
+		lan_ipv6: lan_ipv6?.address,
+	};
 }
 
 function choosePort({ service }: InstanceRecord, wan: boolean): number {
@@ -346,7 +378,7 @@ function reasonToOmitSrv(resolved: ResolvedAddress, port: number, target: string
 function srvTarget(resolved: ResolvedAddress, nodeName: string, context: AnswerContext): string {
 	if (resolved.kind === "name") return resolved.name;
 	if (resolved.kind === "nowhere" || !resolved.encoded) return nodeName;
-	return `${ipAddressHex(resolved.address)}.addr.${context.datacenter}.${context.domain}`;
+	return `${resolved.address.hex}.addr.${context.datacenter}.${context.domain}`;
 }
 
 /** Reports an instance that is left out of the answer. */

@@ -59,6 +59,8 @@ export interface LookupContext {
 	readonly resolveOutside: (name: string) => Promise<readonly DnsRecord[]>;
 	/** Whether the question has an OPT record, in which case long alias chains are allowed. */
 	readonly hasEdns: boolean;
+	/** With this many answers, the response is full, so the remaining instances can be skipped. */
+	readonly answersEnough: number;
 	/** Whether names are interpreted strictly as in Consul 1.14. */
 	readonly compat: boolean;
 	readonly onLeftOut: ReportLeftOut | undefined;
@@ -146,10 +148,10 @@ async function lookUpService(
 	const shuffled = weighted
 		? shuffleWeighted(instances, instanceWeight, context.random)
 		: shuffleFromFront(instances, context.random);
-	const found = await answerWithInstances(shuffled, { ...baseContext, ttlSeconds: ttl }, context, depth);
+	const found = await answerWithInstances(shuffled, withTtl(baseContext, ttl), context, depth);
 
 	if (value.length > 0 && isLocalDatacenter(query, context)) context.onUse({ Kind: "service", Name: service });
-	return { ...found, isStale };
+	return isStale ? { ...found, isStale } : found;
 }
 
 /** Returns whether the query refers to this datacenter. */
@@ -182,9 +184,9 @@ async function findService(
 ) {
 	const read = readOptions(query.datacenter, context);
 	const find = async ({ service, tag, portName }: ServiceCandidate) => {
-		const result = await context.endpoints.health.service(service, { ...read, ...(tag === "" ? {} : { tags: [tag] }) });
+		const result = await context.endpoints.health.service(service, tag === "" ? read : { ...read, tags: [tag] });
 		const value = portName === undefined ? result.value : result.value.flatMap((each) => withNamedPort(each, portName));
-		return { ...result, value, service };
+		return { service, value, knownLeader: result.knownLeader };
 	};
 
 	const firstResult = await find(query);
@@ -232,9 +234,15 @@ function isStaleResult(knownLeader: boolean, { staleIfErrorMs }: DnsConfig): boo
 	return staleIfErrorMs > 0 && !knownLeader;
 }
 
+function withTtl(context: AnswerContext, ttl: number): AnswerContext {
+	return context.ttlSeconds === ttl ? context : { ...context, ttlSeconds: ttl };
+}
+
 function effectiveTtl(ttl: number, isStale: boolean): number {
 	return isStale ? Math.min(ttl, staleTtlSecondsMax) : ttl;
 }
+
+const noNames: FollowedNames = new Map();
 
 async function answerWithInstances(
 	instances: readonly InstanceRecord[],
@@ -243,9 +251,21 @@ async function answerWithInstances(
 	depth: number,
 ): Promise<Outcome> {
 	if (instances.length === 0) return outcome("no-name", { reason: "no instance is healthy" });
-	const followed = await followNames(namesToFollow(instances, context), lookup, depth);
 	const buildAnswers = context.type === recordType.SRV ? serviceSrvAnswers : serviceAddressAnswers;
-	const built = buildAnswers(instances, context, followed);
+
+	// A response has room for only a few of a large service's instances. Allow for some duplicates among the first ones.
+	const first = instances.slice(0, 2 * lookup.answersEnough);
+	if (depth === aliasDepthMax && first.length < instances.length && namesToFollow(first, context).length === 0) {
+		const built = buildAnswers(first, context, noNames);
+		if (built.answers.length >= lookup.answersEnough) return outcome("found", built);
+	}
+
+	const names = namesToFollow(instances, context);
+	const built = buildAnswers(
+		instances,
+		context,
+		names.length === 0 ? noNames : await followNames(names, lookup, depth),
+	);
 	return outcome(built.answers.length === 0 ? "no-data" : "found", built);
 }
 
@@ -362,7 +382,6 @@ function indexByAddress(nodes: readonly NodeRecord[]): ReadonlyMap<string, NodeR
 
 /** Resolves the host names that instances use in place of IP addresses. */
 async function followNames(names: readonly string[], context: LookupContext, depth: number): Promise<FollowedNames> {
-	if (names.length === 0) return new Map();
 	const followed = await Promise.all(
 		names.slice(0, followedNamesMax).map(async (name) => [name, await followName(name, context, depth)] as const),
 	);

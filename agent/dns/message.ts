@@ -41,7 +41,7 @@ export interface Question {
 export interface Edns {
 	readonly udpSizeBytes: number;
 	/** The content of the client subnet option (RFC 7871): family, source and scope prefix lengths, and address. */
-	readonly clientSubnet?: Uint8Array;
+	readonly clientSubnet?: Uint8Array | undefined;
 }
 
 export interface QueryMessage {
@@ -50,7 +50,7 @@ export interface QueryMessage {
 	readonly recursionDesired: boolean;
 	readonly checkingDisabled: boolean;
 	readonly question: Question;
-	readonly edns?: Edns;
+	readonly edns?: Edns | undefined;
 }
 
 /**
@@ -93,8 +93,9 @@ export function decodeQuery(packet: Buffer): Decoded {
 		recursionDesired: opcode === opcodeQuery && (flags & flagRecursionDesired) !== 0,
 		checkingDisabled: opcode === opcodeQuery && (flags & flagCheckingDisabled) !== 0,
 		question,
+		edns,
 	};
-	return { kind: "query", query: edns === undefined ? query : { ...query, edns } };
+	return { kind: "query", query };
 }
 
 /** Builds an error reply with the question's ID and flags, and with the question itself if it could be read. */
@@ -214,7 +215,7 @@ export interface ResponseMessage extends Sections {
 	/**
 	 * If present, an OPT record is sent. If `subnetIsGlobal` is false, the answer is only valid for the client's subnet.
 	 */
-	readonly edns?: ResponseEdns;
+	readonly edns?: ResponseEdns | undefined;
 }
 
 /**
@@ -226,7 +227,11 @@ const scratch = Buffer.alloc(messageBytesMax + 4096);
 /** Encodes the message. Returns undefined if it would exceed `messageBytesMax`. */
 export function encodeResponse(response: ResponseMessage, compress: boolean): Buffer | undefined {
 	const bytes = write(response, compress);
-	return bytes === undefined ? undefined : Buffer.from(scratch.subarray(0, bytes));
+	if (bytes === undefined) return undefined;
+
+	const message = Buffer.allocUnsafe(bytes);
+	scratch.copy(message, 0, 0, bytes);
+	return message;
 }
 
 /** Returns the length of the encoded message; Infinity if it would exceed `messageBytesMax`. */

@@ -95,8 +95,10 @@ function parseKind({ kind, left, right }: SplitName, compat: boolean): NameQuery
 	if (datacenter === undefined) return { kind: "nothing", reason: `"${right.join(".")}" is not a datacenter` };
 
 	switch (kind) {
-		case "service":
-			return { kind: "service", ...parseService(left), datacenter };
+		case "service": {
+			const { service, tag } = parseService(left);
+			return { kind: "service", service, tag, datacenter };
+		}
 		case "node":
 			return { kind: "node", node: left.join("."), datacenter };
 		case "query":

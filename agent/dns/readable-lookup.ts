@@ -44,6 +44,7 @@ export function createReadableLookup(deps: ResponderDependencies): ReadableLooku
 			// Callers may only query the served domains, so the recursors are not used.
 			resolveOutside: async () => [],
 			hasEdns: true,
+			answersEnough: Number.POSITIVE_INFINITY,
 			compat: deps.compat ?? false,
 			onLeftOut: undefined,
 			onUse: () => {},

@@ -1,4 +1,11 @@
-import { encodedBytes, messageBytesMax, type ResponseMessage, recordBytes, uncompressedBytes } from "./message.ts";
+import {
+	encodedBytes,
+	messageBytesMax,
+	type QueryMessage,
+	type ResponseMessage,
+	recordBytes,
+	uncompressedBytes,
+} from "./message.ts";
 import { type DnsRecord, recordType } from "./records.ts";
 
 /** Maximum size of a UDP answer without EDNS (RFC 1035 section 4.2.1). */
@@ -46,7 +53,23 @@ export function fitResponse(response: ResponseMessage, options: FitOptions): Res
 		? fitBytes(truncateAnswers(capped, answerLimit, "matching"), limits, false)
 		: fitBytes(capped, limits, compress);
 
-	return { ...fitted, truncated: fitted.answers.length < originalCount };
+	const truncated = fitted.answers.length < originalCount;
+	return truncated === fitted.truncated ? fitted : { ...fitted, truncated };
+}
+
+/** The size of the smallest answer for an instance: an A record with a compression pointer as its owner name. */
+const smallestAnswerBytes = 16;
+
+/**
+ * Returns a number of answers from which on more answers do not change the result of `fitResponse`, because it already
+ * removes some of them in the same way.
+ */
+export function countEnoughAnswers({ edns, question }: QueryMessage, transport: "udp" | "tcp"): number {
+	const { isPlain, searchBytesMax } = sizeLimitsFor(transport, edns?.udpSizeBytes);
+	if (isPlain) return plainUdpAnswersMax + 1;
+
+	const farOverLimit = Math.ceil((searchBytesMax + stepwiseBytesMax) / smallestAnswerBytes);
+	return 1 + Math.min(farOverLimit, answersMaxFor(transport, question.type === recordType.SRV));
 }
 
 /** The size limits for one client. There are two byte limits because Consul uses two, and we truncate as it does. */

@@ -18,7 +18,7 @@ const instances = [
 	instance("n3", "dc1", 8080, "172.17.0.5"),
 ];
 const stored = {
-	health: { service: async () => ({ value: instances }), serviceNow: () => ({ value: instances }) },
+	health: { service: async () => ({ value: instances }) },
 	catalog: { service: async () => ({ value: instances }) },
 	query: { execute: async () => ({ value: { instances } }) },
 } as unknown as Endpoints;
@@ -35,11 +35,7 @@ test.each<[Askers, string, string]>([
 	const { health, catalog, query } = withOwnContainers(stored, askers);
 	const options = {} as never;
 
-	for (const found of [
-		await health.service("web", options),
-		health.serviceNow?.("web", options),
-		await catalog.service("web", options),
-	]) {
+	for (const found of [await health.service("web", options), await catalog.service("web", options)]) {
 		expect(addresses(found?.value)).toBe(listed);
 		expect(JSON.stringify(found)).not.toMatch(/172\.17\.0\.[23]/);
 	}
