@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:
 import type { Socket } from "node:net";
 import type { WatchSet } from "../../endpoints/index.ts";
 import type { Route } from "../handler/route.ts";
+import type { ScheduleWrite } from "./batched-writes.ts";
 import { contentPieces, type EncodedBody } from "./encode-body.ts";
 import { isLarge, writePaced } from "./paced-write.ts";
 import { hasBody, type ReadBody, readBody } from "./read-body.ts";
@@ -90,6 +91,7 @@ export class NodeExchange implements Exchange {
 	readonly #response: ServerResponse;
 	/** Stored separately, because Node removes the socket from the request when a connection closes early. */
 	readonly #socket: Socket;
+	readonly #scheduleWrite: ScheduleWrite;
 	#onGone: (() => void) | undefined;
 	#onInputEnd: (() => void) | undefined;
 	/** The socket's idle timeout, which a stream suspends. */
@@ -97,7 +99,12 @@ export class NodeExchange implements Exchange {
 	/** Present as long as the response may be cached. */
 	pendingCacheEntry: PendingCacheEntry | undefined;
 
-	constructor(request: IncomingMessage, response: ServerResponse) {
+	constructor(
+		request: IncomingMessage,
+		response: ServerResponse,
+		scheduleWrite: ScheduleWrite = (_, write) => write(),
+	) {
+		this.#scheduleWrite = scheduleWrite;
 		this.#request = request;
 		this.#socket = request.socket;
 		this.#response = response;
@@ -176,14 +183,9 @@ export class NodeExchange implements Exchange {
 		// The end of the input may have cut the request short, and other clients must not get such a response.
 		if (!this.hasInputEnded) this.pendingCacheEntry?.store({ status, headers, body });
 		response.writeHead(status, headers as string[]);
-		if (body === undefined) response.end();
-		else if (typeof body.content === "string") response.end(body.content, body.isAscii ? "latin1" : "utf8");
-		else if (isLarge(body)) writePaced(response, body, () => response.end(), { connection: this.#socket });
-		else {
-			const pieces = contentPieces(body.content);
-			for (const piece of pieces.slice(0, -1)) response.write(piece);
-			response.end(pieces.at(-1));
-		}
+		if (body !== undefined && isLarge(body))
+			writePaced(response, body, () => response.end(), { connection: this.#socket });
+		else this.#scheduleWrite(this.#socket, () => endWith(response, body));
 	}
 
 	async stream(status: number, headers: readonly string[], pieces: AsyncIterable<Uint8Array | string>): Promise<void> {
@@ -240,6 +242,16 @@ export class NodeExchange implements Exchange {
 
 	destroy(): void {
 		this.#response.destroy();
+	}
+}
+
+function endWith(response: ServerResponse, body: EncodedBody | undefined): void {
+	if (body === undefined) response.end();
+	else if (typeof body.content === "string") response.end(body.content, body.isAscii ? "latin1" : "utf8");
+	else {
+		const pieces = contentPieces(body.content);
+		for (const piece of pieces.slice(0, -1)) response.write(piece);
+		response.end(pieces.at(-1));
 	}
 }
 
