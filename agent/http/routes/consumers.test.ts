@@ -61,7 +61,7 @@ it("lets no token keep the tools of others out of the list", async () => {
 it("warns a program without a token that an empty response may hide entries", async () => {
 	const { base } = await start();
 	const told: unknown[] = [];
-	const client = createClient({ address: base, quickReads: true, onAllHidden: (...given) => told.push(given) });
+	const client = createClient({ address: base, onAllHidden: (...given) => told.push(given) });
 	await client.health.service("web");
 	await client.health.service("web", { token: initialManagement });
 	client.close();
