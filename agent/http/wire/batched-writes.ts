@@ -1,5 +1,3 @@
-import type { Clock } from "../../../lib/env/index.ts";
-
 /** Maximum number of writes in a batch. This limits how long the first one waits. */
 const batchSizeMax = 32;
 
@@ -10,7 +8,7 @@ export type ScheduleWrite = (connection: object, write: () => void) => void;
  * Delays writes until all requests that arrived in this turn of the event loop have been handled. Handling all requests
  * first and then making all system calls keeps the CPU caches warm, which saves up to a third of a small read's time.
  */
-export function createWriteBatches(clock: Clock): ScheduleWrite {
+export function createWriteBatches(): ScheduleWrite {
 	const batch: (() => void)[] = [];
 	let isScheduled = false;
 	let lastConnection: object | undefined;
@@ -34,6 +32,6 @@ export function createWriteBatches(clock: Clock): ScheduleWrite {
 		if (batch.push(write) === batchSizeMax) flush();
 		if (isScheduled) return;
 		isScheduled = true;
-		clock.after(0, onTurnEnd);
+		setImmediate(onTurnEnd);
 	};
 }
