@@ -10,8 +10,10 @@ interface LexerState {
 	blockScalarKeep: boolean;
 	parseBlockScalar: LexerStep;
 	parseFlowCollection: LexerStep;
+	parseLineStart: LexerStep;
 	parseQuotedScalar: LexerStep;
 	pushIndicators: LexerStep;
+	getLine(): string | null;
 	peek(length: number): string;
 }
 
@@ -22,12 +24,21 @@ interface LexerState {
 export function lex(text: string): Iterable<string> {
 	const lexer = new Lexer();
 	const state = lexer as unknown as LexerState;
-	const { parseBlockScalar, pushIndicators } = state;
+	const { parseBlockScalar, parseLineStart, pushIndicators } = state;
 	state.parseFlowCollection = atAnyIndentation(state.parseFlowCollection);
 	state.parseQuotedScalar = atAnyIndentation(state.parseQuotedScalar, withPortableEscapes);
 
 	state.pushIndicators = function* () {
 		return /^-[,\]}]/.test(this.peek(2)) ? 0 : yield* pushIndicators.call(this);
+	};
+
+	// The package would take the indentation of a comment such as `#old` for that of the value on the next line.
+	state.parseLineStart = function* () {
+		const { indentNext } = this;
+		const isComment = /^ *#/.test(this.getLine() ?? "");
+		const next = yield* parseLineStart.call(this);
+		if (isComment) this.indentNext = indentNext;
+		return next;
 	};
 
 	// The package would drop final lines of spaces that belong to a block with an explicit indentation, such as `|2`.

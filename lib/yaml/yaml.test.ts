@@ -93,6 +93,8 @@ describe("readYaml", () => {
 
 	it.each([
 		["- a: 1\n  b:\n  - x\n  -\tw\n-\n  - - z", [{ a: 1, b: ["x", "w"] }, [["z"]]]],
+		["a:\n#old\n  b\nc: 1\n", { a: "b", c: 1 }],
+		["a:\n  b:\n #old\n    c\n  d:\n#old\n    |\n    e\n  f: 1\n", { a: { b: "c", d: "e\n", f: 1 } }],
 		["a: [cat, -, -n, -]", { a: ["cat", "-", "-n", "-"] }],
 		["? a\n: b\n? c\n", { a: "b", c: null }],
 		[
