@@ -1,6 +1,6 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 import { awaitsFirstResult } from "../../lib/api/instance-state.ts";
-import type { Clock } from "../../lib/env/index.ts";
+import type { Clock, Timer } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type CheckContent, isNoResultMark, noResultMark } from "../endpoints/index.ts";
@@ -11,6 +11,9 @@ import type { CheckRunner, LocalCheck, ReportCheck } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
 import type { TtlState } from "./stored-records.ts";
 import { createTimedDeregistration } from "./timed-deregistration.ts";
+
+/** A check that has had no result for this long counts as failed, however often it is registered again. */
+const firstResultMsMax = 60_000;
 
 export interface CheckHealthOptions extends Omit<AliasCheckOptions, "report"> {
 	readonly sync: CatalogSync;
@@ -63,6 +66,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	/** The TTL check updates that are stored on disk, by check ID. */
 	const storedReports = new Map<string, TtlState>();
 	const ttlExpiries = new Map<string, number>();
+	const firstResultTimers = new Map<string, Timer>();
 	const keptOutput = (output: string) => (options.discardOutput === true ? "" : output);
 	let closed = false;
 
@@ -82,6 +86,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	/** Stores a result in the table, and returns the check's new content, or the same object if nothing has changed. */
 	function recordResult(check: LocalCheck, status: CheckStatus, fullOutput: string): CheckContent {
 		const before = check.current;
+		stopAwaitingResult(before.checkId);
 		const output = keptOutput(fullOutput);
 		// Docker's "starting" is not a result. The mark preserves that if the output is discarded.
 		const isAwaited =
@@ -132,6 +137,19 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		await store.saveTtlState(state);
 	}
 
+	function awaitResult(checkId: string): void {
+		if (firstResultTimers.has(checkId)) return;
+		firstResultTimers.set(
+			checkId,
+			clock.after(firstResultMsMax, () => report(checkId, "critical", "")),
+		);
+	}
+
+	function stopAwaitingResult(checkId: string): void {
+		firstResultTimers.get(checkId)?.cancel();
+		firstResultTimers.delete(checkId);
+	}
+
 	function cancelTimers(checkId: string): void {
 		sync.forgetOutput(checkId);
 		deregistration.forget(checkId);
@@ -153,6 +171,8 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 			cancelTimers(checkId);
 			table.setCheck(check);
 			deregistration.watch(check);
+			if (isAwaited) awaitResult(checkId);
+			else stopAwaitingResult(checkId);
 
 			runner.start(check.registered, { restored });
 			aliases.start(check);
@@ -166,6 +186,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 			runner.stop(checkId);
 			aliases.stop(checkId);
 			cancelTimers(checkId);
+			stopAwaitingResult(checkId);
 			storedReports.delete(checkId);
 			ttlExpiries.delete(checkId);
 			table.removeCheck(checkId);
@@ -188,6 +209,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		close() {
 			closed = true;
 			for (const checkId of table.checks.keys()) runner.stop(checkId);
+			for (const timer of firstResultTimers.values()) timer.cancel();
 			aliases.close();
 			deregistration.close();
 		},

@@ -152,6 +152,17 @@ describe("local agent", () => {
 			expect(await findStarting()).toEqual([]);
 		});
 
+		it("ends after a minute, even for a program that keeps registering itself and never reports", async () => {
+			const agent = await start();
+			const seen: number[] = [];
+			for (let round = 0; round < 4; round++) {
+				await register(agent, service("s"), [plan()], api);
+				await clock.advanceAsync(25_000);
+				seen.push((await findStarting()).length);
+			}
+			expect(seen).toEqual([1, 1, 0, 0]);
+		});
+
 		it("tells Docker's start from its failure, although both outputs are discarded", async () => {
 			const agent = await start({ discardOutput: true });
 			await register(agent, service("s"), [plan({ checkId: "docker:s" })], api);

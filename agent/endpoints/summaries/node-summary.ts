@@ -8,12 +8,14 @@ export function summarizeNode(
 	changedMs: number | undefined,
 ): BriefNodeSummary {
 	const nodeChecks = checks.filter(({ serviceId }) => serviceId === "");
+	const isOnlyStarting = nodeState(nodeChecks.filter((check) => !isStarting(check))) !== nodeState(nodeChecks);
 	return Object.freeze({
 		ID: node.id,
 		Node: node.node,
 		Address: node.address,
 		Meta: node.meta,
 		Status: nodeState(nodeChecks),
+		...(isOnlyStarting && { Starting: true as const }),
 		...changedAtField(changedMs),
 		Reason: failureReason(nodeChecks),
 		ServiceCount: services.length,
@@ -35,9 +37,10 @@ function countCriticalServices(
 		else serviceChecks.push(check);
 	}
 
-	const isNodePassing = nodeChecks.every(({ status }) => status === "passing");
+	const decidedChecks = nodeChecks.filter((check) => !isStarting(check));
+	const isNodePassing = decidedChecks.every(({ status }) => status === "passing");
 	if (isNodePassing && failingByService.size === 0) return 0;
 
-	const serviceState = (id: string): HealthState => nodeState([...nodeChecks, ...(failingByService.get(id) ?? [])]);
+	const serviceState = (id: string): HealthState => nodeState([...decidedChecks, ...(failingByService.get(id) ?? [])]);
 	return services.filter(({ id }) => serviceState(id) === "critical").length;
 }

@@ -20,7 +20,8 @@ export function buildNodeStates(
 	lost: readonly LostServerInfo[],
 ): readonly NodeState[] {
 	const present = summaries.map((summary): NodeState => {
-		const { Node: name, Address: address, Status: state, Reason: reason, ChangedAt: changed } = summary;
+		const { Node: name, Address: address, Reason: reason, ChangedAt: changed } = summary;
+		const state = summary.Starting ? "starting" : summary.Status;
 		const changedAt = changed === undefined ? undefined : Date.parse(changed);
 		return { name, address, state, reason, changedAt, summary, isLost: lost.some((server) => server.name === name) };
 	});
