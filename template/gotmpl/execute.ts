@@ -250,6 +250,7 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 function executeRange(state: State, frames: Frames, outer: Frame, node: Branch): void {
 	const outerBindingCount = state.bindings.length;
 	const value = indirect(evaluatePipe(state, outer.dot, node.pipe));
+	const isInsideRecording = state.recording;
 	const recording = replayOrRecordLoop(state, node, value);
 	if (recording === "replayed") {
 		state.bindings.length = outerBindingCount;
@@ -257,9 +258,8 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 	}
 
 	const loop = startLoop(state, node, value);
-	// Iterations are only cached individually if the loop is not being cached as a whole.
-	const iterations =
-		recording === undefined && loop !== undefined ? createIterationCache(state, node, value) : undefined;
+	const mayCacheIterations = loop !== undefined && !isInsideRecording;
+	const iterations = mayCacheIterations ? createIterationCache(state, node, value) : undefined;
 	const frame: Frame = {
 		list: node.body,
 		next: 0,
@@ -346,9 +346,12 @@ function replayOrRecordLoop(state: State, node: Branch, value: GoValue): Recordi
 /** Returns the state for caching the loop's iterations individually; undefined if they cannot be cached. */
 function createIterationCache(state: State, node: Branch, value: GoValue): IterationCache | undefined {
 	const { memo } = state;
-	if (memo?.reads === undefined || state.recording || typeOf(value)?.kind !== "slice") return undefined;
+	const type = typeOf(value);
+	if (memo?.reads === undefined || type?.kind !== "slice") return undefined;
 
-	const names = memo.iterationCaptures(node);
+	// A loop that is cached as a whole gains from its iterations only if the next list has some of the same elements.
+	const wholeNames = memo.reads.keepsElements?.(type) === true ? memo.getCapturedVariables(node) : undefined;
+	const names = wholeNames ?? memo.iterationCaptures(node);
 	const captured = names && capturedValues(names, (name) => findBinding(state, name));
 	return captured && { node, captured, end: undefined };
 }

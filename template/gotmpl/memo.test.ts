@@ -6,7 +6,7 @@ const instance = structType("Instance", { Name: stringType, Port: intType, Tags:
 type Instance = { readonly Name: string; readonly Port: number; readonly Tags: readonly string[] };
 
 /** A template over named lists; tests replace some of the lists between two executions. */
-function world(text: string) {
+function world(text: string, keepsElements = false) {
 	const lists = new Map<string, readonly Instance[]>();
 	let asked = 0;
 	let said = 0;
@@ -45,6 +45,7 @@ function world(text: string) {
 	const memo = template.memo(isPure);
 	const byTurns = template.memo(isPure, {
 		isRead: (name) => name === "list",
+		keepsElements: () => keepsElements,
 		begin() {
 			noted = new Map();
 		},
@@ -107,10 +108,11 @@ describe("remembered texts of loops", () => {
 
 	it("are equal to what the loop would write", () => {
 		fc.assert(
-			fc.property(text, fc.array(change, { maxLength: 5 }), (written, changes) => {
-				const { lists, fresh, cached, cachedByTurns } = world(written);
+			fc.property(text, fc.array(change, { maxLength: 5 }), fc.boolean(), (written, changes, keepsElements) => {
+				const { lists, fresh, cached, cachedByTurns } = world(written, keepsElements);
 				for (const { name, port, empty } of [{ name: "a", port: 1, empty: false }, ...changes]) {
-					lists.set(name, empty ? [] : three(port));
+					const kept = keepsElements ? (lists.get(name) ?? []).slice(1) : [];
+					lists.set(name, empty ? [] : [...kept, ...three(port).slice(kept.length)]);
 					const wanted = fresh();
 					expect(cached()).toBe(wanted);
 					expect(cachedByTurns()).toBe(wanted);
@@ -139,6 +141,16 @@ describe("remembered texts of loops", () => {
 		expect(cachedByTurns()).toBe("XYZ0 YZ1 XYZ2 ");
 		expect(said() - before).toBe(2);
 		expect(fresh()).toBe("XYZ0 YZ1 XYZ2 ");
+	});
+
+	it("are used for the elements that a changed list has kept", () => {
+		const { lists, cachedByTurns, said } = world('{{range list "a"}}{{say .Name}}{{end}}', true);
+		const all = three(1);
+		lists.set("a", all.slice(1));
+		expect(cachedByTurns()).toBe("YZ");
+		lists.set("a", all);
+		expect([cachedByTurns(), cachedByTurns()]).toEqual(["XYZ", "XYZ"]);
+		expect(said()).toBe(3);
 	});
 
 	it.each([

@@ -8,11 +8,12 @@
  * its loop is executed again.
  *
  * A loop whose body reads external data (`Reads`) is cached per iteration: an iteration over the same element produces
- * the same output if the data that it read has not changed.
+ * the same output if the data that it read has not changed. So is any loop over a list that keeps its elements.
  */
 import { indirect } from "./access.ts";
 import { isMutable } from "./mutability.ts";
 import type { Branch, List, Operand, Pipe, Statement } from "./nodes.ts";
+import type { GoType } from "./types.ts";
 import { type GoValue, rawOf, Typed, typeOf } from "./values.ts";
 
 /** The cached loops of one template; pass it to every execution of that template. */
@@ -43,6 +44,8 @@ export type Reads = {
 	 * loop with such a call can still be cached for the iterations that do not reach the call.
 	 */
 	isUnrecorded?(name: string): boolean;
+	/** Returns whether a changed list of this type reuses the records that have not changed. */
+	keepsElements?(list: GoType): boolean;
 	/** Starts recording. */
 	begin(): void;
 	/** Returns what was read since `begin`; undefined if part of it cannot be compared later. */
