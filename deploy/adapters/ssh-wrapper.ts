@@ -1,10 +1,10 @@
 import { quoteForShell } from "../../lib/text/shell.ts";
 
 /**
- * The maximum number of concurrent sessions on the shared connection. sshd allows ten by default. We use one fewer,
- * because the server may still count a session that has already ended on this side.
+ * The maximum number of concurrent sessions on the shared connection. sshd allows ten by default. We use two fewer,
+ * because the server may still count sessions that have already ended on this side.
  */
-const sessionsMax = 9;
+const sessionsMax = 8;
 /**
  * How many times a command waits 0.1 seconds for a free session. After that it runs anyway, and ssh opens a separate
  * connection if sshd rejects the session.
