@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { FakeClock } from "../lib/env/testing/index.ts";
 import { DiscoError, errorCode } from "../lib/errors.ts";
+import { HttpStatusError } from "./errors.ts";
 import {
 	createReadCheck,
 	type Filtering,
@@ -13,6 +14,9 @@ import {
 function setUp(hasToken = true) {
 	const world = { readable: [] as string[], failure: undefined as Error | undefined, clock: new FakeClock() };
 	const authorize = async (requests: { Resource: string; Segment: string }[]) => {
+		expect(requests.map(({ Segment }) => typeof Segment)).toSatisfy(
+			(types: string[]) => types.length > 0 && !types.includes("undefined"),
+		);
 		if (world.failure !== undefined) throw world.failure;
 		return requests.map(({ Resource, Segment }) => ({
 			Resource,
@@ -37,6 +41,11 @@ const web = {
 	entries: permissionForAll("node"),
 	isOnlyForExistingEntries: true,
 } as const;
+const aclsOff = Object.assign(Object.create(HttpStatusError.prototype), {
+	code: "HTTP_STATUS",
+	status: 401,
+	body: "ACL support disabled",
+}) as DiscoError;
 const filtered = { filteredByAcls: true };
 
 test.each<[string, Requirements, string[], object, boolean, string]>([
@@ -45,6 +54,7 @@ test.each<[string, Requirements, string[], object, boolean, string]>([
 	["without permission", keys, ["service:app"], {}, true, "READ_DENIED"],
 	["with permission for the directory", keys, ["key:app/"], {}, true, "[]"],
 	["with permission for the prefix", keys, ["key:app"], filtered, true, "[]"],
+	["of a readable node", { named: { resource: "node", names: ["n1"] } }, ["node:n1"], {}, true, "[]"],
 	["of a hidden service", web, ["node:"], {}, true, "READ_DENIED"],
 	["of a service without instances", web, ["service:web"], {}, true, "[]"],
 	["of a service on hidden nodes", web, ["service:web"], filtered, true, "READ_DENIED"],
@@ -58,6 +68,7 @@ test.each<[string, Requirements, string[], object, boolean, string]>([
 test("entries that are suddenly hidden do not count as deleted until the agent's cache has expired", async () => {
 	const { world, read } = setUp();
 	world.readable = ["key:app/a"];
+	world.clock.advance(1_000);
 	await read(keys, { value: ["app/a"] });
 	expect(await read(keys, {})).toBe("[]");
 
@@ -78,6 +89,7 @@ test("an empty result from before a permission was granted is read again", async
 test.each([
 	["is rejected", new DiscoError("HTTP_STATUS", ""), {}, "[]"],
 	["is rejected", new DiscoError("HTTP_STATUS", ""), filtered, "READ_DENIED"],
+	["finds access control off", aclsOff, filtered, "[]"],
 	["fails for now", new DiscoError("HTTP_STATUS", "", { retryable: true }), {}, "HTTP_STATUS"],
 	["gets no response", new DiscoError("AGENT_UNREACHABLE", ""), {}, "AGENT_UNREACHABLE"],
 ])("if the check of permissions %s, only a complete result is empty", async (_, failure, result, outcome) => {
@@ -99,4 +111,40 @@ test.each([
 	expect(
 		await check.requireComplete(result as Filtering, [permissionForAll("node")]).then(() => "complete", errorCode),
 	).toBe(outcome);
+});
+
+test.each([
+	["", [""]],
+	["//app/", ["app/"]],
+	["app/a", ["app/a/", "app/a"]],
+])("the prefix %j needs permission on one of %j", (prefix, names) => {
+	expect(permissionForPrefix(prefix).names).toEqual(names);
+});
+
+test("a read that needs no permission asks for none, and an empty result is read only once", async () => {
+	const { read } = setUp();
+	expect(await read({}, {}, { value: ["second"] })).toBe("[]");
+	await read({}, { value: ["first"] });
+	expect(await read({}, {}, { value: ["second"] })).toBe("[]");
+});
+
+test("an entry of one datacenter proves no permission in another", async () => {
+	const { world, check, read } = setUp();
+	world.readable = ["key:app/a"];
+	check.recordEntry("id", "app/a", { datacenter: "dc2" });
+	check.recordEntry("other", "app/a", {});
+	expect(await read(keys, {})).toBe("READ_DENIED");
+
+	check.recordEntry("id", "app/a", {});
+	expect(await read(keys, {})).toBe("[]");
+});
+
+test("a denial names the permissions, and a check that is rejected proves nothing", async () => {
+	const { world, check } = setUp(false);
+	const requireAll = () =>
+		check.requireComplete({ deniesByDefault: true }, [permissionForAll("node"), permissionForPrefix("a/")]);
+	await expect(requireAll()).rejects.toThrow(`'node:read' on all nodes and 'key:read' on "a/"`);
+
+	world.failure = new DiscoError("HTTP_STATUS", "");
+	await expect(requireAll()).rejects.toMatchObject({ code: "READ_DENIED", cause: world.failure });
 });

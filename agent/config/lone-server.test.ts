@@ -15,6 +15,7 @@ test.each([
 	["in the image, if the API is open anyway", {}, true, false],
 	["in the image, if ACLs deny", { acl: { enabled: true, defaultPolicy: "deny" } }, true, true],
 	["in the image, if the API is local", { http: { port: 8500, addresses: ["127.0.0.1", "unix:///a"] } }, true, true],
+	["in the image, if the API is open on any free port", { http: { ...open, port: 0 } }, true, false],
 	["in the image, without HTTP", { http: { ...open, port: -1 } }, true, true],
 ])("a server keeps its ports on loopback %s", (_, config, isInImage, expected) => {
 	expect(isAlone({}, config, isInImage)).toBe(expected);

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { errorCode } from "../../lib/errors.ts";
 import { createStateMachine } from "../fsm/index.ts";
 import { StateStore } from "../state/index.ts";
@@ -50,6 +50,42 @@ test.each([
 
 	expect(outcome).toBe(typeof after === "string" ? "BACKUP_NO_SPACE" : "written");
 	expect(readdirSync(dir)).toEqual((typeof after === "string" ? before : after).map(nameAt));
+});
+
+/** A disk of 200 MiB on which `spareBytes` are free beyond its reserve. */
+function diskWith(spareBytes: number) {
+	const availableBytes = 100 * mebibyte + spareBytes + usedBytes();
+	return vi.fn(async () => ({ sizeBytes: 200 * mebibyte, freeBytes: availableBytes - usedBytes() }));
+}
+
+/** Adds a backup that fails after `count` pieces of 1,000 bytes. Returns the error's code, and the largest use of space. */
+async function addPieces(count: number, measure: ReturnType<typeof diskWith>) {
+	let peakBytes = 0;
+	function* state() {
+		for (let at = 0; at < count; at++) {
+			yield new Uint8Array(1_000);
+			peakBytes = usedBytes();
+		}
+		throw Object.assign(new Error(), { code: "ENDED" });
+	}
+
+	const adding = openBackupDirectory(dir, "s1", measure).add({ ...emptyStateAt(5), state: state() }, 24);
+	return { code: await adding.catch(errorCode), peakBytes };
+}
+
+test.each([
+	[1_000, [1, 2, 3]],
+	[1_000 - 10 * mebibyte, [2, 3]],
+])("a piece that fits exactly removes no further backup: %i spare bytes", async (spareBytes, after) => {
+	createBackups([1, 2, 3]);
+	expect(await addPieces(1, diskWith(spareBytes))).toMatchObject({ code: "ENDED" });
+	expect(readdirSync(dir)).toEqual(after.map(nameAt));
+});
+
+test("a growing backup stops before the reserve, and measures the disk less and less often", async () => {
+	const measure = diskWith(20_000);
+	expect(await addPieces(100, measure)).toEqual({ code: "BACKUP_NO_SPACE", peakBytes: 16_000 });
+	expect(measure).toHaveBeenCalledTimes(6);
 });
 
 test.each([

@@ -20,6 +20,7 @@ const language = { "accept-language": "en" };
 test.each<[object, boolean]>([
 	[{}, false],
 	[language, false],
+	[{ referer: "http://other.example/page", "sec-fetch-mode": "cors" }, false],
 	[site("same-site"), false],
 	[site("cross-site"), true],
 	[{ origin: "null", host: "null" }, true],

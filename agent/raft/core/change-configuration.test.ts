@@ -23,6 +23,7 @@ test.each([
 	["before the previous change is committed", { configurations: [committed, committed] }, 0, "not committed yet"],
 	["before the leader has committed an entry", { commitIndex: 4 }, 0, "only just elected"],
 	["from an outdated list", {}, 2, "last changed at index 3"],
+	["without an index, if no voter would remain", {}, 0, "no voter"],
 	["if no voter would remain", {}, 3, "no voter"],
 ])("the servers cannot be changed %s", (_, fields, previousIndex, reason) => {
 	const state = { ...leader, ...fields } as never;

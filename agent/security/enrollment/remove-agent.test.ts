@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { errorCode } from "../../../lib/errors.ts";
+import type { DiscoError } from "../../../lib/errors.ts";
 import type { AdmissionRecord } from "../../state/index.ts";
 import { findExpiredAgents, removeAgent } from "./remove-agent.ts";
 
@@ -14,7 +14,7 @@ test.each([
 	["a follower", [agent("a")], [server("a"), server("b")], ["mark a", "remove a"]],
 	["a server without a vote", [agent("a")], [server("a", { voter: false })], ["mark a", "remove a"]],
 	["the only voter", [agent("a")], [server("a"), server("b", { voter: false })], ["SERVER_LAST"]],
-	["the leader", [agent("a")], [server("a", { leader: true }), server("b")], ["transfer", "NO_LEADER"]],
+	["the leader", [agent("a")], [server("a", { leader: true }), server("b")], ["transfer", "NO_LEADER", "may retry"]],
 	[
 		"after an interruption",
 		[agent("x", gone), agent("y", gone), agent("a", gone)],
@@ -30,8 +30,8 @@ test.each([
 	};
 	const markRemoved = async ({ nodeId }: AdmissionRecord) => steps.push(`mark ${nodeId}`);
 
-	await removeAgent("n1", { admissions, pool: pool as never, markRemoved }).catch((error: unknown) =>
-		steps.push(errorCode(error)),
+	await removeAgent("n1", { admissions, pool: pool as never, markRemoved }).catch(({ code, retryable }: DiscoError) =>
+		steps.push(code, ...(retryable ? ["may retry"] : [])),
 	);
 	expect(steps).toEqual(expected);
 });

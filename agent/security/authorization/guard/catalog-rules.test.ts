@@ -17,7 +17,8 @@ const state = {
 	catalogRecords: {
 		node: (name: string) => ({ n1, tagged: { ...n1, meta: { a: "1" }, taggedAddresses: { wan: "x" } } })[name],
 		service: (_: string, id: string) => [web, db].find((each) => each.id === id.toLowerCase()),
-		check: (_: string, id?: string) => checks.find(({ checkId }) => checkId === id),
+		check: (_: string, id?: string) =>
+			[...checks, { checkId: "renamed", serviceId: "web-1", serviceName: "old" }].find(({ checkId }) => checkId === id),
 	},
 	nodeChecks: () => ({ value: checks }),
 	*serviceInstances(name: string) {
@@ -42,6 +43,11 @@ describe("writes", () => {
 		["removed tagged addresses", { node: "tagged", meta: { a: "1" } }, "node:write:tagged"],
 		["changes that are skipped", { address: "10.0.0.2", skipNodeUpdate: true }, ""],
 		["the ID of another service", { service: { ...web, id: "db-1" } }, `${onWeb} ${onDb}`],
+		[
+			"a service whose check still has its previous name",
+			{ checks: [{ serviceId: "web-1", checkId: "renamed" }] },
+			onWeb,
+		],
 		["its own check again", { checks: [{ serviceId: "web-1", checkId: "web-alive" }] }, onWeb],
 		[
 			"the ID of another service's check",
@@ -118,6 +124,17 @@ describe("reads", () => {
 	])("the node %s with %j and the filter %s", async (node, services, filter, expected) => {
 		const value = { node: { ...n1, node }, services };
 		expect(await runStep(catalogRules.node, "redact", reader(), { value }, node, { filter })).toEqual(expected);
+	});
+
+	test("a filter that matches only readable services hides nothing", async () => {
+		const shown = await runStep(
+			catalogRules.services,
+			"redact",
+			reader(),
+			{ value: [["db"], ["web"]] },
+			{ filter: "web" },
+		);
+		expect(shown).toEqual({ value: [["web"]] });
 	});
 
 	test("a missing result stays missing", () => {

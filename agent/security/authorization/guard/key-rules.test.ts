@@ -37,6 +37,9 @@ test("a list of names reveals no directory that has only unreadable keys", async
 	expect(await list(names, "a/", "/")).toEqual({ value: ["a/1", "a/b/"], filteredByAcls: true });
 	expect(await list(readable, "a/", "")).toEqual({ value: readable });
 	expect(await list(readable, "", "/")).toEqual({ value: ["a/"] });
+	expect(((await list(readable, "", "/")) as { value: unknown }).value).toBe(
+		((await list(readable, "", "/")) as { value: unknown }).value,
+	);
 	expect(await list(readable, "", "a")).toEqual({ value: ["a"] });
 	await expect(list(names, "a/", "", reader(withListPolicy))).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
 });

@@ -79,3 +79,9 @@ test.each(["execute", "instances"] as const)(
 		expect(await run("caller", "stored")).toEqual({ value: [web, db] });
 	},
 );
+
+test("a list with nothing to hide stays the same object, because its encoding is cached", async () => {
+	const result = { value: [query("a")] };
+	const shown = (await runStep(queryRules.list, "redact", requesterWith("query:read:a"), result)) as typeof result;
+	expect(shown.value).toBe(result.value);
+});

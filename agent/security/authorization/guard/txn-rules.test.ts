@@ -77,6 +77,7 @@ test.each<[string, object, string]>([
 	["a check on another service's ID", check("set", { serviceId: "db-1" }), `${web} ${db}`],
 	["overwriting the node's check", check("set", { checkId: "disk" }), `${web} ${n1}`],
 	["any check of one's own node", check("set", { checkId: "db-alive" }), `${web} ${n1}`],
+	["a check for any service of one's own node", check("set", { serviceId: "db-1" }), `${web} ${n1}`],
 	["ending a session", { kind: "session", verb: "delete", id: "s1" }, "session:write:n1"],
 	["ending an unknown session", { kind: "session", verb: "delete", id: "s2" }, ""],
 ])("%s needs exactly its permissions", async (_, operation, grants) => {

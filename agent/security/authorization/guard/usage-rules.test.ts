@@ -123,3 +123,15 @@ test.each([
 	for (const grant of grants.split(" ").filter(Boolean))
 		expect(await shown(grants.replace(grant, ""))).toEqual({ value: [], filteredByAcls: true });
 });
+
+test("a query for a hidden service still has the changes of readable services", async () => {
+	const value = [{ kind: "service", node: "n1", serviceName: "web" }];
+	const changes = async (_: unknown, { mayRead }: { mayRead: (each: unknown) => boolean }) => ({
+		value: value.filter(mayRead),
+	});
+	const by = requesterWith("node:read:n1 service:read:web");
+	expect(await runStep(timelineRules.changes, "wrap", by, changes, { service: "db" }, {})).toEqual({
+		value,
+		filteredByAcls: true,
+	});
+});
