@@ -170,14 +170,9 @@ function formatContainer(
 	style: JsonStyle,
 	level: number,
 ): string {
-	if (items.length === 0) return open + close;
-	const outer = style.indent === undefined ? "" : `\n${style.indent.repeat(level)}`;
-	const inner = outer + (style.indent ?? "");
-
-	// Unlike `join`, `+=` does not copy the text of the inner levels.
-	let text = open + inner + items[0];
-	for (let at = 1; at < items.length; at++) text += `,${inner}${items[at]}`;
-	return text + outer + close;
+	if (style.indent === undefined || items.length === 0) return open + items.join(",") + close;
+	const outer = `\n${style.indent.repeat(level)}`;
+	return `${open}${outer}${style.indent}${items.join(`,${outer}${style.indent}`)}${outer}${close}`;
 }
 
 const jsonEscapes: Readonly<Record<string, string>> = {
