@@ -28,6 +28,11 @@ describe("a sidecar shares the network", () => {
 		await world.deploy(good(2), only("web"));
 	});
 
+	scenario("it leaves the file, and orphans are removed", shape, async (world) => {
+		await world.deploy({ ...good(2), dropsSidecar: true }, { removesOrphans: true });
+		expect(world.dockers[0]?.all.map(({ name }) => name)).toEqual(["shop-web-1"]);
+	});
+
 	scenario("Ctrl-C after both were replaced", shape, (world) =>
 		world.deploy(good(2), { interruption: { kind: "ctrl-c", afterMs: 18_000 } }),
 	);

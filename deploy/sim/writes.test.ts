@@ -1,4 +1,4 @@
-import { describe } from "vitest";
+import { describe, expect } from "vitest";
 import { pinOutcomes } from "./outcomes.ts";
 import { good } from "./running-world.ts";
 import { killedAfter, scenario } from "./scenario.ts";
@@ -44,6 +44,11 @@ scenario("a new database converts, the application exits, then another image", w
 	for (const docker of world.dockers) for (const each of docker.running("db")) docker.remove(each);
 	await world.deploy({ number: 2, behaviour: "crashes", database: "converts-silently" });
 	await world.deploy({ ...good(3), database: "good" });
+});
+
+scenario("a new worker writes, the application exits twice, then a fix", { hasHugeVolumes: true }, async (world) => {
+	for (const _ of [1, 2]) await world.deploy({ number: 2, behaviour: "crashes", addsScheduler: true });
+	expect((await world.deploy({ ...good(3), addsScheduler: true }))?.Outcome).toBe("deployed");
 });
 
 describe.each([

@@ -46,7 +46,8 @@ export async function restoreContainer(
 
 	// By default, the hostname is the container's ID, or comes from the container whose network it shares. Do not copy
 	// that.
-	const hasCustomHostname = Config.Hostname !== shortId(container) && !HostConfig.NetworkMode.startsWith("container:");
+	const sharesNetwork = HostConfig.NetworkMode.startsWith("container:");
+	const hasCustomHostname = Config.Hostname !== shortId(container) && !sharesNetwork;
 
 	// A container whose network or volumes this one shares may have been recreated too, so refer to it by name.
 	const replaceIdWithName = (reference: string) =>
@@ -64,6 +65,8 @@ export async function restoreContainer(
 		...Config,
 		Image: image ?? container.Image,
 		Hostname: hasCustomHostname ? Config.Hostname : "",
+		// Docker lists the ports of the image here, but refuses any for a container in the network of another.
+		...(sharesNetwork && { ExposedPorts: undefined }),
 		HostConfig: {
 			...HostConfig,
 			NetworkMode: replaceIdWithName(HostConfig.NetworkMode),

@@ -17,6 +17,8 @@ it(
 					},
 					web: shop.web(version, {
 						environment: { SERVICE_5000_ROUTE: undefined },
+						// Docker refuses the image's EXPOSE in the copy of a container that has no network of its own.
+						image: "disco-demo-api",
 						network_mode: "service:vpn",
 						configs: [{ source: "menu", target: "/etc/shop/menu" }],
 						secrets: ["password"],
