@@ -94,7 +94,9 @@ export interface KvPreview {
 	readonly id: string;
 	/** The keys to delete that are locked. */
 	readonly locked: readonly string[];
-	/** The reason why the change could not be undone: the old keys exceed one change, or the history does not keep them. */
+	/**
+	 * The reason why the change could not be undone: the old keys exceed one change, or the history does not keep them.
+	 */
 	readonly undoObstacle?: "size" | "history";
 }
 

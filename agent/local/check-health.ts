@@ -39,8 +39,8 @@ export interface CheckHealthOptions extends Omit<AliasCheckOptions, "report"> {
 export interface CheckHealth {
 	/**
 	 * Adds a check to the table, or replaces the one with the same ID, and runs it. `restored` means that the check was
-	 * registered before the agent restarted, so its first probe runs after a random delay. `hasResult` means that its status
-	 * is a result from before the restart.
+	 * registered before the agent restarted, so its first probe runs after a random delay. `hasResult` means that its
+	 * status is a result from before the restart.
 	 */
 	add(check: LocalCheck, options: { readonly restored: boolean; readonly hasResult?: boolean }): void;
 	/** Stops a check and removes it from the table. */

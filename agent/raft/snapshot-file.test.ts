@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { FakeDisk } from "../../lib/env/testing/index.ts";
-import { openLogDir, raftFormat } from "./log-directory.ts";
+import { openLogDir } from "./log-directory.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot-file.ts";
 
 const head = { index: 7, term: 2 };
@@ -46,7 +46,7 @@ test.each(["disco-raft 2\n", "Consul's database", "\0".repeat(4_096)])(
 		await disk.makeDir("raft");
 		await disk.writeAtomic("raft/raft.db", new TextEncoder().encode(text));
 
-		await expect(openLogDir(disk, "raft", raftFormat)).rejects.toMatchObject({ code: "LOG_FORMAT_UNKNOWN" });
+		await expect(openLogDir(disk, "raft")).rejects.toMatchObject({ code: "LOG_FORMAT_UNKNOWN" });
 		expect(new TextDecoder().decode(await disk.read("raft/raft.db"))).toBe(text);
 	},
 );

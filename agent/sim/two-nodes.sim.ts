@@ -11,9 +11,9 @@ const faults = { delayMsMin: 1, delayMsMax: 80, lossRate: 0.2, duplicateRate: 0.
 type Delivered = Set<string>;
 
 /**
- * Starts a node that sends numbered parcels to its peer until each is acknowledged, stores received parcels on its disk,
- * and acknowledges them when they are stored. This is enough to show the effects of loss, duplication, partitions,
- * crashes and a slow disk.
+ * Starts a node that sends numbered parcels to its peer until each is acknowledged, stores received parcels on its
+ * disk, and acknowledges them when they are stored. This is enough to show the effects of loss, duplication,
+ * partitions, crashes and a slow disk.
  */
 async function startNode(
 	simulation: Simulation,

@@ -58,7 +58,9 @@ function diskWith(spareBytes: number) {
 	return vi.fn(async () => ({ sizeBytes: 200 * mebibyte, freeBytes: availableBytes - usedBytes() }));
 }
 
-/** Adds a backup that fails after `count` pieces of 1,000 bytes. Returns the error's code, and the largest use of space. */
+/**
+ * Adds a backup that fails after `count` pieces of 1,000 bytes. Returns the error's code, and the largest use of space.
+ */
 async function addPieces(count: number, measure: ReturnType<typeof diskWith>) {
 	let peakBytes = 0;
 	function* state() {

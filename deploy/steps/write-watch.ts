@@ -1,4 +1,6 @@
-/** Asks the files whether a new version has changed its data, so that no rule has to guess what kind of program it is. */
+/**
+ * Asks the files whether a new version has changed its data, so that no rule has to guess what kind of program it is.
+ */
 import type { Writes } from "../adapters/write-search.ts";
 import { type Context, pollTicks, withoutAbortSignal } from "../context.ts";
 import { type Container, instancesOf, isInFirstRun, isUnstarted } from "../plan/container.ts";
@@ -10,7 +12,9 @@ import { isListening } from "./commands.ts";
 import { readContainers, type Target } from "./target.ts";
 
 const searchMsMax = 20_000;
-/** A program gets this long after its start for its first write. An earlier stop could meet the start of a conversion. */
+/**
+ * A program gets this long after its start for its first write. An earlier stop could meet the start of a conversion.
+ */
 const firstWriteMs = 10_000;
 /** Each search starts a container, so a version that must keep running is not examined again for this long. */
 const repeatMs = 5_000;
@@ -38,7 +42,9 @@ export class WriteWatch {
 		this.#firstStartMs = Math.min(this.#firstStartMs, ...started.map(findStartMs));
 	}
 
-	/** Searches for anything in the writable mounts that has changed since the containers first ran, or since `sinceMs`. */
+	/**
+	 * Searches for anything in the writable mounts that has changed since the containers first ran, or since `sinceMs`.
+	 */
 	async find(containers: readonly Container[], { sinceMs = 0, limitMs = searchMsMax } = {}): Promise<Writes> {
 		const { engine, disco } = this.#target.host;
 

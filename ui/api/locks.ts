@@ -61,7 +61,10 @@ function semaphoreKey({ name, session }: Pick<Lock, "name" | "session">): string
 	return name.endsWith(`/${session.ID}`) ? `${name.slice(0, -session.ID.length)}.lock` : undefined;
 }
 
-/** Reads a semaphore's list of holders, and its changes. Returns null if it does not exist, or undefined if it is hidden. */
+/**
+ * Reads a semaphore's list of holders, and its changes. Returns null if it does not exist, or undefined if it is
+ * hidden.
+ */
 async function readSemaphore(key: string, signal: AbortSignal) {
 	try {
 		const [pairs, changes] = await Promise.all([

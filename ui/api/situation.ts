@@ -19,8 +19,8 @@ export const liveServers = signal<Live<AutopilotState>>(notLoaded);
 export const liveVerdict = signal<Live<Verdict>>(notLoaded);
 
 /**
- * The current verdict. It is undefined if it may be outdated, because that would be misleading. An agent without a leader
- * still explains why, but its verdict is old until it reports a problem.
+ * The current verdict. It is undefined if it may be outdated, because that would be misleading. An agent without a
+ * leader still explains why, but its verdict is old until it reports a problem.
  */
 export const verdict = computed(() => {
 	const { value, failure } = liveVerdict.value;

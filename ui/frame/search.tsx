@@ -148,7 +148,9 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 	);
 }
 
-/** Combines the agent's matches with those that the page knows. Exact matches come first, because Enter opens the first. */
+/**
+ * Combines the agent's matches with those that the page knows. Exact matches come first, because Enter opens the first.
+ */
 function allMatches(text: string, found: readonly Match[], actions: readonly PageAction[]): readonly Match[] {
 	const isExact = (match: Match) => Number(match.text.toLowerCase() === text.toLowerCase());
 	return [...found, ...findRoutes(text), ...findLocalMatches(text, actions)].sort((a, b) => isExact(b) - isExact(a));

@@ -32,7 +32,9 @@ export interface SentRequest {
 	readonly init: RequestInit;
 }
 
-/** Replaces `fetch`, and returns the list in which it records the requests. Other results than a `Response` become JSON. */
+/**
+ * Replaces `fetch`, and returns the list in which it records the requests. Other results than a `Response` become JSON.
+ */
 export function stubAgent(respond: (request: SentRequest) => unknown): SentRequest[] {
 	const requests: SentRequest[] = [];
 	vi.stubGlobal("fetch", async (url: URL, init: RequestInit) => {

@@ -131,7 +131,8 @@ function readCandidates(
 	const address = parseAddress(text);
 	if (address !== undefined) return health.byAddress === undefined ? [] : [health.byAddress(address.host, options)];
 
-	// An instance's name usually starts with that of its service, so these services are searched in a catalog of any size.
+	// An instance's name usually starts with that of its service, so these services are searched in a catalog of any
+	// size.
 	const likelyServices = services
 		.map(({ Name: name }) => name)
 		.filter((name) => text.toLowerCase().startsWith(name.toLowerCase()))

@@ -22,7 +22,8 @@ export function createWriteBatches(): ScheduleWrite {
 	};
 
 	return (connection, write) => {
-		// Two responses in a row on one connection suggest that there is only one client, so waiting would only add latency.
+		// Two responses in a row on one connection suggest that there is only one client, so waiting would only add
+		// latency.
 		if (connection === lastConnection) {
 			write();
 			return;

@@ -140,7 +140,9 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 	);
 }
 
-/** Reads the checks of a route's instances, and again whenever the service changes. Returns a function that finds them. */
+/**
+ * Reads the checks of a route's instances, and again whenever the service changes. Returns a function that finds them.
+ */
 function useChecks({ Service: name }: MergedRoute): (instance: RouteInstanceReport) => readonly BriefCheck[] {
 	const path = `v1/health/service/${encodeURIComponent(name)}?brief`;
 	const summary = services.value.find((each) => each.name === name)?.summary;
@@ -223,7 +225,9 @@ function InstanceRow({ instance, service, checks, isHanging }: InstanceRowProps)
 	);
 }
 
-/** Returns an instance's state on a route, and why it gets no requests. The balancer's report decides whether it does. */
+/**
+ * Returns an instance's state on a route, and why it gets no requests. The balancer's report decides whether it does.
+ */
 function describeInstance(instance: RouteInstanceReport, checks: readonly BriefCheck[]): readonly [State, string] {
 	const state = instanceState(instance.Node, instance.ID, checks);
 	if (state === "unknown") return [state, stateLabels[state]];

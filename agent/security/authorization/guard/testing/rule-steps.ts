@@ -21,7 +21,9 @@ export function requesterWith(
 	return new Requester({ accessorId, permissions }, hasToken, deps as RuleDependencies);
 }
 
-/** Runs one step of a rule, and fails if the rule has no such step. The arguments need only the fields that it reads. */
+/**
+ * Runs one step of a rule, and fails if the rule has no such step. The arguments need only the fields that it reads.
+ */
 export function runStep(rule: object, step: Exclude<keyof AnyRule, "exemptBecause">, ...args: unknown[]): unknown {
 	return ((rule as AnyRule)[step] as (...args: unknown[]) => unknown)(...args);
 }
