@@ -8,13 +8,16 @@ function holdContainers(count: number) {
 	const clock = new FakeClock();
 	const checks = new Map<string, LocalCheck>();
 	const critical: string[] = [];
-	let notify = () => {};
+	const unwatched = () => {};
+	let notify = unwatched;
 	const table = {
 		checks,
 		setCheck: (check: LocalCheck) => checks.set(check.current.checkId, check),
 		onChange(listener: () => void) {
 			notify = listener;
-			return () => {};
+			return () => {
+				notify = unwatched;
+			};
 		},
 	};
 
@@ -32,7 +35,7 @@ function holdContainers(count: number) {
 		checks.delete(`_unconfirmed:c${at}`);
 		notify();
 	};
-	return { clock, wait, confirm, critical };
+	return { clock, wait, confirm, critical, isWatching: () => notify !== unwatched };
 }
 
 it.each([
@@ -60,4 +63,34 @@ it("gives up on the remaining containers when the confirmations have stopped", (
 	expect(critical).toEqual([]);
 	clock.advance(1_000);
 	expect(critical).toEqual(["c0", "c2"]);
+});
+
+it("gives up at the limit if nothing is confirmed, and then holds nothing", () => {
+	const { clock, wait, critical } = holdContainers(1);
+	clock.advance(confirmationMsMax - 1);
+	expect([wait.isHeld("c0"), wait.isHeld("other"), critical]).toEqual([true, false, []]);
+
+	clock.advance(1);
+	expect([wait.isHeld("c0"), critical]).toEqual([false, ["c0"]]);
+});
+
+it("does not make a container critical that was confirmed out of order", () => {
+	const { clock, wait, confirm, critical } = holdContainers(2);
+	confirm(1);
+	expect([wait.isHeld("c0"), wait.isHeld("c1")]).toEqual([true, false]);
+
+	clock.advance(2 * confirmationMsMax);
+	expect(critical).toEqual(["c0"]);
+});
+
+it.each([
+	["without containers", 0, false],
+	["after it was closed", 1, true],
+])("leaves no timer or listener %s", async (_, count, closes) => {
+	const { clock, wait, isWatching } = holdContainers(count);
+	wait.startTimer();
+	if (closes) wait.close();
+
+	expect([clock.pendingCount, isWatching()]).toEqual([0, false]);
+	await wait.untilReleased();
 });

@@ -53,3 +53,23 @@ it.each<[string, readonly Members[]]>([
 ])("accepts %s", (_, lists) => {
 	expect(refusals(...lists)).toEqual([]);
 });
+
+it.each([
+	["refuses old servers that it knows at its start", "", 1],
+	["does not judge after it has stopped", "stop", 0],
+	["does not judge servers that have left again", "leave", 0],
+])("%s", (_, event, count) => {
+	const [clock, reasons] = [new FakeClock(), [] as string[]];
+	const members = [last, old];
+	const onRefused = (reason: string) => reasons.push(reason);
+	const stop = refuseOlderCluster({ members: () => members, onServersChanged() {}, onRefused, clock });
+
+	if (event === "stop") stop();
+	if (event === "leave") members.pop();
+	clock.advance(1_000);
+	expect(reasons).toEqual(Array.from({ length: count }, () => expect.stringContaining("its servers (s1)")));
+});
+
+it("waits for the first server, however long it knows only clients", () => {
+	expect(refusals([member("0.9.0:disco", "node")], [old])).toHaveLength(1);
+});

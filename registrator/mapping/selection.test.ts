@@ -20,11 +20,13 @@ test.each([
 	[[], ["name=web*"], false],
 	[["label=tier"], ["image=*:1.?"], false],
 	[[], ["image=.*"], true],
+	[[], ["name=db", "name=web*"], false],
+	[["label=absent=*"], [], false],
 ])("only %j, exclude %j: %s", (only, exclude, selected) => {
 	const patterns = (option: string, texts: readonly string[]) => texts.map((text) => parsePattern(option, text));
 	expect(isSelected(container, patterns("only", only), patterns("exclude", exclude))).toBe(selected);
 });
 
-test.each(["", "web", "name=", "id=x"])('"%s" is refused', (text) => {
+test.each(["", "web", "name=", "id=x", "hostname=x"])('"%s" is refused', (text) => {
 	expect(() => parsePattern("only", text)).toThrow(`-only: "${text}" is not a valid pattern; use `);
 });

@@ -85,3 +85,13 @@ test("a caller has its bridged addresses until it ends or a newer container has 
 	]);
 	expect(among()).toEqual([]);
 });
+
+test.each([
+	["fd00::2", 0],
+	["2001:db8::1", 80],
+])("a service at %s, of a container with the IPv6 address fd00::2, gets the port %d", async (address, port) => {
+	const mapped = { services: [{ address, port: 80, meta: {}, tags: [] }] };
+	const container = { ...containerOf({}), addresses6: { bridge: "fd00::2" } };
+	const { services } = await withHiddenAddresses(async () => mapped as never, ip, isBridged)(container, undefined);
+	expect(services).toMatchObject([{ port }]);
+});
