@@ -4,6 +4,7 @@ import { createInterface } from "node:readline";
 import { expect, it, onTestFinished } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
 import { PromptConnection } from "./prompt-connection.ts";
+import { replyBytesMax } from "./transport.ts";
 
 /** Starts a peer that handles `prompt` like HAProxy. `reply` gets each other command, and its connection's number. */
 async function connectTo(reply: (socket: Socket, command: string, connection: number) => void) {
@@ -51,4 +52,9 @@ it("fails for a reply that is cut off, and does not continue on another connecti
 it("fails after the timeout", async () => {
 	const { connection, clock } = await connectTo(() => clock.advance(2_000));
 	await expect(connection.ask("show info")).rejects.toMatchObject({ code: "HAPROXY_TIMEOUT", retryable: true });
+});
+
+it("refuses a reply that exceeds the limit", async () => {
+	const { connection } = await connectTo((socket) => socket.end(Buffer.alloc(replyBytesMax + 1, "x")));
+	await expect(connection.ask("show sess all")).rejects.toMatchObject({ code: "HAPROXY_ANSWER" });
 });

@@ -39,3 +39,8 @@ test.each([
 ])("a script check is refused %s", (_, setup) => {
 	expect(() => register(setup)).toThrow(expect.objectContaining({ code: "SCRIPT_CHECKS_OFF" }) as Error);
 });
+
+test.each([true, false])("with compat %s, registrations are read as strictly as by Consul, or not", (compat) => {
+	const config = { compat, deniesByDefault: false, isOwnAddress: () => false, scriptChecks: false };
+	expect(registrationRules({ connectionAddress: () => "", headers: {} }, config).lenient).toBe(!compat);
+});
