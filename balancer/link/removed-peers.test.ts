@@ -1,7 +1,10 @@
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
+import { scratchDir } from "../../test/support/scratch.ts";
 import type { Peer } from "./peers.ts";
-import { disconnectRemovedPeer, PeerHistory } from "./removed-peers.ts";
+import { disconnectRemovedPeer, listPreviousWorkers, PeerHistory } from "./removed-peers.ts";
 
 const m2: Peer = { node: "m2", nodeId: "2", name: "a.link", certificate: "", address: "10.0.0.2", port: 8303 };
 const traces = { names: ["a.link"], endpoints: ["10.0.0.2:8303"] };
@@ -79,4 +82,66 @@ test("fails if a worker does not record its connections, but closes the others",
 	const previous = startWorker();
 	previous.hasTable = false;
 	expect(await disconnect(previous)).toEqual(["HAPROXY_TIMEOUT", "0x2,0x4", "0x1,0x2,0x4"]);
+});
+
+test("spares the connections of a machine that has joined again with the same certificate", async () => {
+	const [previous, all] = [startWorker(), "0x1,0x2,0x3,0x4"];
+	expect(await disconnect(previous, [{ ...m2, name: "c.link", port: 1 }, m2])).toEqual([undefined, all, all]);
+	expect(previous.deleted).toEqual([]);
+});
+
+test.each<[string, Peer[], Peer[], string[]]>([
+	["has gone without a removal", [m2], [], []],
+	["is listed after another one", [m2], [{ ...m2, node: "m1", nodeId: "1" }, m2], []],
+	["had no ID", [{ ...m2, nodeId: undefined } as never], [m2], []],
+	[
+		"had no ID at first, and was replaced",
+		[{ ...m2, nodeId: undefined } as never, m2],
+		[{ ...m2, nodeId: "3" }],
+		["m2"],
+	],
+])("a machine that %s counts as having left only if it was replaced", (_, before, after, departed) => {
+	const history = new PeerHistory();
+	for (const peer of before) history.update([peer], () => false);
+	expect([...history.update(after, () => false).keys()]).toEqual(departed);
+});
+
+test.each([
+	["HAProxy keeps one of the certificates", { knowsBackend: (name: string) => name === "peer_a.link" }, "not reloaded"],
+	["HAProxy's backends are unknown", { knowsBackend: () => undefined }, "not reloaded"],
+	["the current worker fails", { ask: () => Promise.reject(new Error("silent")) }, "silent"],
+	["streams keep appearing", { ask: (command: string) => startWorker().send(command) }, "keep appearing"],
+])("does not report success if %s", async (_, changes, reason) => {
+	const [clock, current] = [new FakeClock(), startWorker()];
+	const proxy = { ask: current.send, knowsBackend: () => false, ...changes };
+	const processes = { proxy, mapPath: "map", previousWorkers: async () => [] };
+	const both = { ...traces, names: ["a.link", "b.link"] };
+
+	const { signal } = new AbortController();
+	const result = disconnectRemovedPeer(both, () => [], processes, { clock, signal }).catch(String);
+	await clock.advanceAsync(700_000);
+	expect([await result, current.deleted]).toEqual([expect.stringContaining(reason), []]);
+});
+
+test("finds the old workers of the master, and all workers of retired masters", async () => {
+	const dir = scratchDir();
+	for (const name of ["current.sock", "master-a.sock", "master-a.sock.old", "old-master-a.sock"]) {
+		const server = createServer((socket) =>
+			socket.once("data", (line) => {
+				const isList = String(line).startsWith("show proc");
+				socket.end(isList ? "1 worker\n# old workers\n2 worker\n\n" : `${name} ${String(line).split(" ")[0]}\n\n`);
+			}),
+		);
+		await once(server.listen(dir.path(name)), "listening");
+		onTestFinished(() => void server.close());
+	}
+	dir.write("master-killed.sock", "");
+
+	const list = async (retiredDir?: string) => {
+		const workers = await listPreviousWorkers(dir.path("current.sock"), retiredDir, 60_000);
+		return Promise.all(workers.map(async (send) => (await send("show info")).trim()));
+	};
+	expect(await list(dir.path("."))).toEqual(["current.sock @!2", "master-a.sock @!1", "master-a.sock @!2"]);
+	expect([await list(), await list(dir.path("absent"))]).toEqual([["current.sock @!2"], ["current.sock @!2"]]);
+	await expect(list(dir.path("master-killed.sock"))).rejects.toMatchObject({ code: "ENOTDIR" });
 });

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { FakeClock } from "../../lib/env/testing/fake-clock.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { parseRouteAddress } from "../../lib/routes/index.ts";
@@ -13,8 +13,10 @@ const api = route("http://api.internal");
 function startPorts({ hadPorts = false, isTakeover = false, isInUse = false } = {}) {
 	const clock = new FakeClock();
 	const other = { isInUse };
-	const findConflict = async () => (other.isInUse ? conflict : undefined);
-	const ports = new WebPorts({ hadPorts, isTakeover }, { clock, log: silentLogger, findConflict, onChange() {} });
+	const findConflict = vi.fn(async () => (other.isInUse ? conflict : undefined));
+	const [error, onChange] = [vi.fn(), vi.fn()];
+	const log = { ...silentLogger, error };
+	const ports = new WebPorts({ hadPorts, isTakeover }, { clock, log, findConflict, onChange });
 
 	const stop = new AbortController();
 	const running = ports.run(stop.signal);
@@ -29,7 +31,7 @@ function startPorts({ hadPorts = false, isTakeover = false, isInUse = false } = 
 			clock.advance(500);
 		}
 	}
-	return { ports, other, pass };
+	return { ports, other, pass, findConflict, error, onChange, running };
 }
 
 test.each([
@@ -99,4 +101,61 @@ test("an internal name gets the ports that a previous HAProxy held for a moment"
 	other.isInUse = false;
 	await pass(1);
 	expect(ports).toMatchObject({ isOpen: true, isYielding: false });
+});
+
+test("reports a conflict once, and only if a public route needs the ports", async () => {
+	const { ports, other, pass, error, onChange } = startPorts({ isInUse: true });
+	const calls = () => [error, onChange].map(({ mock }) => mock.calls.length);
+	await pass(10);
+	expect([calls(), ports.isYielding]).toEqual([[0, 1], false]);
+
+	ports.request([shop], false);
+	await pass(2);
+	expect([calls(), ports.isPending]).toEqual([[1, 2], false]);
+
+	other.isInUse = false;
+	await pass(1);
+	expect(calls()).toEqual([1, 3]);
+});
+
+test("does not occupy free ports again until the need changes, and ends when they are open", async () => {
+	const { ports, pass, findConflict, running } = startPorts();
+	await pass(5);
+	ports.request([vacantShop], false);
+	await pass(5);
+	expect(findConflict).toHaveBeenCalledTimes(1);
+
+	ports.request([api], false);
+	await running;
+	ports.request([shop], false);
+	expect(ports).toMatchObject({ isOpen: true, isPending: false, isYielding: false });
+});
+
+test("ports that were taken over are never pending", () => {
+	const { ports } = startPorts({ hadPorts: true, isTakeover: true });
+	ports.request([shop], false);
+	expect(ports.isPending).toBe(false);
+});
+
+test.each([
+	[9, true],
+	[10, false],
+])("after %d conflicts, an internal name gets the ports: %s", async (count, isOpen) => {
+	const { ports, pass, findConflict } = startPorts();
+	await pass(1);
+	for (let at = 0; at < count; at++) findConflict.mockResolvedValueOnce(conflict);
+
+	ports.request([api], false);
+	await pass(10);
+	expect(ports.isOpen).toBe(isOpen);
+});
+
+test("the ports stay closed if the route disappears while they are tested", async () => {
+	const { ports, pass, findConflict } = startPorts();
+	await pass(1);
+	findConflict.mockImplementationOnce(async () => void ports.request([], false));
+
+	ports.request([shop], false);
+	await pass(1);
+	expect(ports.isOpen).toBe(false);
 });

@@ -106,3 +106,60 @@ test.each([
 		expect(ended).toEqual({ current: attempts, previous: attempts });
 	},
 );
+
+test.each([
+	[899_999, all],
+	[900_000, { current: [], previous: [] }],
+])("%d ms after a container has gone, a stranger at its address ends %j", async (waitMs, expected) => {
+	const { clock, fence, ended } = start();
+	fence.containersChanged({ services: [] });
+	await clock.advanceAsync(waitMs);
+
+	fence.containersChanged({ services: [] });
+	fence.containersChanged({ services: [], callers: [running("stranger")] });
+	await clock.advanceAsync(0);
+	expect(ended).toEqual(expected);
+});
+
+test("ends nothing if one of several services at the address has the same routes", async () => {
+	const { clock, fence, ended } = start();
+	fence.containersChanged({ services: [container("Shop-1", "blog.test"), shop] });
+	await clock.advanceAsync(0);
+	expect(ended).toEqual({ current: [], previous: [] });
+});
+
+/** Lets a stranger take over an address, while each command gets this reply. */
+async function reuseWith(reply: (command: string) => Promise<string>, { isClosed = false } = {}) {
+	const [clock, log, sendCommand] = [new FakeClock(), vi.fn(), vi.fn(reply)];
+	const dependencies = { clock, isCluster: true, sendCommand, previousWorkers: async () => [], log };
+	const fence = new ReusedAddresses(dependencies, async () => {});
+	fence.containersChanged({ services: [shop] });
+	fence.containerAttaching("stranger");
+	if (isClosed) fence.close();
+
+	fence.containersChanged({ services: [], callers: [running("stranger")] });
+	await clock.advanceAsync(60_000);
+	return { commands: sendCommand.mock.calls.length, lines: log.mock.calls.flat() };
+}
+
+test("does not list the streams of a worker that has no server at the address", async () => {
+	expect(await reuseWith(async () => "1\n")).toEqual({ commands: 1, lines: [] });
+});
+
+test("sends nothing after it was closed", async () => {
+	expect(await reuseWith(async () => "1\n", { isClosed: true })).toEqual({ commands: 0, lines: [] });
+});
+
+test("gives up silently after eight attempts if HAProxy is not running", async () => {
+	const error = new DiscoError("HAPROXY_UNREACHABLE", "no socket", {
+		cause: Object.assign(new Error("ENOENT"), { code: "ENOENT" }),
+	});
+	expect(await reuseWith(() => Promise.reject(error))).toEqual({ commands: 8, lines: [] });
+});
+
+test("logs how many requests it has ended in the current and in the previous workers", async () => {
+	const { clock, fence, log } = start();
+	fence.containersChanged({ services: [], callers: [running("stranger")] });
+	await clock.advanceAsync(0);
+	expect(log.mock.calls.map(([line]) => /ended (\S+)/.exec(String(line))?.[1]).sort()).toEqual(["2", "3"]);
+});
