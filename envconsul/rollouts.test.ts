@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { judgeVersion, parseRollouts, withFailure, withSuccess } from "./rollouts.ts";
+import { countFailures, judgeVersion, parseRollouts, withFailure, withSuccess } from "./rollouts.ts";
 
 /** A version of one prefix, in which each key has the given index. */
 const version = (indexes: Record<string, number>) =>
@@ -53,4 +53,44 @@ it("reads a record without suspects, and an invalid one as empty", () => {
 	const rollouts = parseRollouts(btoa(JSON.stringify(stored)));
 	expect([judgeVersion(rollouts, typo, 1), judgeVersion(rollouts, served, 1)]).toEqual(["failed", "open"]);
 	expect(parseRollouts(btoa("{"))).toEqual([]);
+});
+
+it("ignores stored entries that are not rollouts", () => {
+	const valid = { id: "a", failed: 1 };
+	expect(parseRollouts(btoa(JSON.stringify([null, { id: "b" }, { id: 1, failed: 1 }, valid])))).toEqual([valid]);
+	expect([parseRollouts(btoa("{}")), parseRollouts(null)]).toEqual([[], []]);
+});
+
+it("counts the failures of each version separately, and a success forgets only its own", () => {
+	const fail = (rollouts: typeof halted, version: string) => withFailure(rollouts, { version, abortAfter: 9 });
+	const rollouts = [typo, served, typo, typo].reduce(fail, []);
+	const counts = (list: typeof halted) => [typo, served].map((each) => countFailures(list, each));
+
+	expect([counts(rollouts), counts(withSuccess(rollouts, typo))]).toEqual([
+		[3, 1],
+		[0, 1],
+	]);
+});
+
+it.each([1, 9])("remembers the last 16 versions (halt after %d failures)", (abortAfter) => {
+	const versions = Array.from({ length: 17 }, (_, workers) => version({ workers }));
+	const rollouts = versions.reduce<typeof halted>((list, version) => withFailure(list, { version, abortAfter }), []);
+	expect(versions.map((each) => countFailures(rollouts, each)).join("")).toBe(`0${"1".repeat(16)}`);
+});
+
+it("a halt outlasts the first failure of another version", () => {
+	const rollouts = withFailure(halted, { version: version({ workers: 3, color: 1 }), abortAfter: 2 });
+	expect(judgeVersion(rollouts, version({ workers: 3, color: 4 }), 2)).toBe("suspect");
+});
+
+it("a change of one of two suspects may be the fix, and so may any change if there is no suspect", () => {
+	const two = withFailure([], { version: version({ workers: 2, color: 2 }), served, abortAfter: 1 });
+	const none = withFailure([], { version: served, abortAfter: 1 });
+	expect([judgeVersion(two, typo, 1), judgeVersion(none, typo, 1)]).toEqual(["untried", "untried"]);
+});
+
+it("keeps at most 5,000 suspects", () => {
+	const large = version(Object.fromEntries(Array.from({ length: 5_001 }, (_, at) => [`key${at}`, 1])));
+	const [rollout] = withFailure([], { version: large, served, abortAfter: 1 });
+	expect(Object.keys(rollout?.suspects ?? {})).toHaveLength(5_000);
 });

@@ -45,3 +45,42 @@ test.each<[Askers, string, string]>([
 		addresses((await query?.execute("web", source as never, options))?.value?.instances);
 	expect([await execute({}), await execute({ limit: 1 })]).toEqual([reachable, reachable.split(" ")[0]]);
 });
+
+const wrap = (value: unknown, askers: Askers = { machine, alwaysConnect: false }) => {
+	const service = async () => ({ value, index: 7 });
+	const endpoints = { health: { service, other: 1 }, catalog: { service, other: 2 }, kv: 3 };
+	return withOwnContainers(endpoints as unknown as Endpoints, askers);
+};
+
+test.each([
+	["172.17.0.4", "ipv4"],
+	["fd00::4", "ipv6"],
+])("DNS gets the container's address %s on its machine, and a blank one elsewhere", async (address, family) => {
+	const own = { address, port: 80 };
+	const { value } = await wrap([instance("n1", "dc1", 0, address), instance("n2", "dc1", 0, address)]).health.service(
+		"web",
+		{} as never,
+	);
+
+	expect(value.map(({ service }) => service.taggedAddresses)).toEqual([
+		{ [`lan_${family}`]: own, [`wan_${family}`]: own, [containerAddressTag]: own },
+		{ [containerAddressTag]: { address: "", port: 0 } },
+	]);
+});
+
+test.each([false, true])(
+	"a list without containers stays the same object (always connect: %s)",
+	async (alwaysConnect) => {
+		const published = instances.slice(3);
+		const { value } = await wrap(published, { machine, alwaysConnect }).health.service("web", {} as never);
+		expect(value).toBe(published);
+	},
+);
+
+test("keeps the other endpoints, and the result of an unknown query", async () => {
+	expect(wrap([])).toMatchObject({ health: { other: 1 }, catalog: { other: 2 }, kv: 3 });
+
+	const unknown = { ...stored, query: { execute: async () => ({ value: undefined }) } } as unknown as Endpoints;
+	const { query } = withOwnContainers(unknown, { machine, alwaysConnect: false });
+	expect(await query?.execute("web", {} as never, {} as never)).toEqual({ value: undefined });
+});

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { crc32 } from "../../lib/checksum/index.ts";
 import { FakeDisk } from "../../lib/env/testing/index.ts";
 import { openLogDir } from "./log-directory.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot-file.ts";
@@ -50,3 +51,25 @@ test.each(["disco-raft 2\n", "Consul's database", "\0".repeat(4_096)])(
 		expect(new TextDecoder().decode(await disk.read("raft/raft.db"))).toBe(text);
 	},
 );
+
+test("a missing file is no snapshot, and the rest of an interrupted write does not damage the next one", async () => {
+	const disk = await withSnapshot();
+	expect(await readSnapshot(disk, "raft/next")).toBeUndefined();
+
+	await disk.writeAtomic("raft/next.tmp", first);
+	expect(await writeSnapshot(disk, "raft/next", head, [second])).toEqual({ sizeBytes: 50 });
+	expect(await readSnapshot(disk, "raft/next")).toEqual({ head, pieces: [second] });
+});
+
+test.each([
+	["a later format", 11, "LOG_FORMAT_UNKNOWN"],
+	["another kind of file", 0, "LOG_CORRUPT"],
+])("%s is refused although its checksum is right", async (_, offset, code) => {
+	const disk = await withSnapshot();
+	const bytes = Buffer.from((await disk.read("raft/s")) ?? []);
+	bytes[offset] = 2;
+	bytes.writeUInt32BE(crc32(bytes.subarray(0, 28)), 28);
+
+	await disk.writeAtomic("raft/s", bytes);
+	await expect(readSnapshot(disk, "raft/s")).rejects.toMatchObject({ code });
+});

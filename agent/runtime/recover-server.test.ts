@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -7,7 +7,7 @@ import { silentLogger as logger } from "../../lib/log/index.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { beginWithState } from "../raft/index.ts";
-import { recoverServer } from "./recover-server.ts";
+import { reachableServers, recoverServer } from "./recover-server.ts";
 import { openEngine } from "./state-engine.ts";
 
 const nodeId = "b1a5c3d2-0000-0000-0000-000000000001";
@@ -75,4 +75,26 @@ test.each([
 	await createLog(nodeId);
 	const opening = openEngine(configWith(config), { id: nodeId, address: "" }, { logger } as never);
 	await expect(opening).rejects.toMatchObject({ code });
+});
+
+test("the rest of an interrupted copy does not become part of the backup", async () => {
+	await createLog("other");
+	mkdirSync(join(dataDir, "raft-before-recovery.partial", "leftover"), { recursive: true });
+
+	const { copy = "" } = (await recover({})) ?? {};
+	expect(readdirSync(copy)).not.toContain("leftover");
+});
+
+test("tries each server's own address, with a time limit", async () => {
+	const calls: unknown[] = [];
+	const connect = async (to: { port: number }, options: object) => {
+		calls.push({ ...to, ...options });
+		return to.port === 8300 ? { close: async () => {} } : Promise.reject(new Error("refused"));
+	};
+
+	expect(await reachableServers(["10.0.0.2:1", "[fd00::2]:8300"], { connect } as never)).toEqual(["[fd00::2]:8300"]);
+	expect(calls).toEqual([
+		{ host: "10.0.0.2", port: 1, timeoutMs: 3_000 },
+		{ host: "fd00::2", port: 8300, timeoutMs: 3_000 },
+	]);
 });

@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { type TestPair, testCa } from "../../lib/x509/testing/test-ca.ts";
@@ -38,4 +39,42 @@ test("the local copies of keys are private, and a damaged one is not used", asyn
 	const copies = open();
 	await copies.load();
 	expect([dir.isPrivate("whole.json"), ...copies.entries()]).toEqual([true, ["whole", { key: "secret" }]]);
+});
+
+const entryOf = ({ cert, key }: TestPair) => ({ certificate: btoa(cert), key: btoa(key) });
+
+test("a resolver may have no certificates, and a store may have 5,000", () => {
+	const read = (Certificates: unknown) => readTraefikStore({ Certificates }, 0);
+	const entries = Array.from({ length: 5_000 }, () => ({}));
+
+	expect(read(null)).toEqual({ certificates: [], leftOut: [] });
+	expect(read(entries).leftOut).toHaveLength(5_000);
+	expect(() => read([...entries, {}])).toThrow("the limit is 5000");
+});
+
+test("names a certificate that is left out by its domain, or else by its position", () => {
+	const damaged = entryOf({
+		...good,
+		cert: `${good.cert}-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n`,
+	});
+	const Certificates = [{ domain: { main: "a.example.com" } }, damaged];
+
+	expect(readTraefikStore({ Certificates }, Date.now()).leftOut).toEqual([
+		expect.stringContaining('certificate for "a.example.com":'),
+		"certificate 2: its chain is missing or damaged",
+	]);
+});
+
+test("a certificate is valid from its first moment, and not at its last", () => {
+	const { validFrom, validTo } = new X509Certificate(good.cert);
+	const count = (time: string) =>
+		readTraefikStore({ Certificates: [entryOf(good)] }, Date.parse(time)).certificates.length;
+	expect([count(validFrom), count(validTo)]).toEqual([1, 0]);
+});
+
+test.each([
+	[["shop.localhost", "shop.example.com"], 1],
+	[["203.0.113.1"], 0],
+])("a certificate for %j gives %d imports", (hosts, count) => {
+	expect(readTraefikStore({ Certificates: [entryOf(ca.issue(hosts))] }, Date.now()).certificates).toHaveLength(count);
 });

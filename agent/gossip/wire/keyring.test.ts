@@ -29,3 +29,31 @@ test("a secret key is not listed until it is in use", () => {
 	keyring.use(second);
 	expect(keyring.listedKeys).toEqual([second, first]);
 });
+
+test("each secret key stays hidden while others are used or removed", () => {
+	const [third, fourth] = [new Uint8Array(24).fill(3), new Uint8Array(24).fill(4)];
+	const keyring = new Keyring(first);
+	for (const key of [second, third, fourth]) keyring.installSecret(key);
+	const [, , reference] = keyring.listedKeys;
+
+	keyring.use(second);
+	keyring.remove(fourth);
+	keyring.install(fourth);
+	expect(reference).not.toEqual(third);
+	expect(keyring.listedKeys).toEqual([second, first, reference, fourth]);
+});
+
+test("a caller that overwrites its buffer does not change the keys", () => {
+	const keyring = new Keyring(first);
+	const withBuffer = (step: "installSecret" | "use") => {
+		const buffer = second.slice();
+		keyring[step](buffer);
+		buffer.fill(0);
+	};
+
+	withBuffer("installSecret");
+	expect(keyring.keys).toEqual([first, second]);
+	expect(keyring.listedKeys).not.toContainEqual(second);
+	withBuffer("use");
+	expect(keyring.keys).toEqual([second, first]);
+});

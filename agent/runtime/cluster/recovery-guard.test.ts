@@ -101,3 +101,20 @@ it.each([
 	const { guard } = setUp({ servers, recoveryCount: own }, {});
 	expect(guard.hasGivenUp(id, termAfter(other))).toBe(isGivenUp);
 });
+
+it("asks only other voters, and ignores the reply of one that was removed meanwhile", async () => {
+	const other = { ...peer("other"), voter: true };
+	const log = { servers: [other, ...servers] };
+	const { guard, asked, givenUpBy } = setUp(log, { voter: {} });
+	for (const id of ["self", "replica", "voter"]) guard.askIfVoter(id);
+
+	log.servers = [other];
+	await settle();
+	expect([asked, givenUpBy]).toEqual([["voter"], []]);
+});
+
+it("believes one of several voters, although another one does not reply", async () => {
+	const { guard, givenUpBy } = setUp({ servers: [{ ...peer("other"), voter: true }, ...servers] }, { voter: {} });
+	await guard.askVoters();
+	expect(givenUpBy).toEqual(["voter"]);
+});
