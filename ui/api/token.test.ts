@@ -6,7 +6,9 @@ afterAll(() => vi.unstubAllGlobals());
 const { navigate } = await import("../router.ts");
 const { isDenial, isUnknownToken, StatusError, sendWrite } = await import("./request.ts");
 const { uncheckedTokenText } = await import("../../lib/api/matched-texts.ts");
-const { dropRejectedToken, hasLoginEnded, logIn, logOut, token } = await import("./token.ts");
+const { dropRejectedToken, hasLoginEnded, isAnonymous, logIn, logOut, loginGeneration, token } = await import(
+	"./token.ts"
+);
 
 beforeEach(stubBrowser);
 afterEach(() => {
@@ -64,4 +66,91 @@ test.each([
 ])("only a checked, unknown token ends a login: %i %s", (status, text, isDenied, isUnknown) => {
 	const error = new StatusError(status, text, 0);
 	expect([isDenial(error), isUnknownToken(error)]).toEqual([isDenied, isUnknown]);
+});
+
+let loads = 0;
+/** Loads the module again, as a reload of the page does. */
+const loadPage = () => import(`./token.ts?load=${++loads}`) as Promise<typeof import("./token.ts")>;
+
+test.each([
+	["#token=a%20b", "a b", [[null, "", "http://agent.test/ui/dc1/kv"]]],
+	["#token=a%0Ab", "a%0Ab", [[null, "", "http://agent.test/ui/dc1/kv"]]],
+	["#other", "", []],
+])("the fragment %s gives the token %j, which does not stay in the URL", async (hash, expected, calls) => {
+	const replaceState = vi.spyOn(history, "replaceState");
+	location.hash = hash;
+	const page = await loadPage();
+	expect([page.token.value, page.hasLoginEnded.value, replaceState.mock.calls]).toEqual([expected, false, calls]);
+});
+
+test.each([
+	[logOut, false],
+	[dropRejectedToken, true],
+])("after %o, only the next page learns of a rejection: %s", async (end, isRejected) => {
+	logIn("secret", false);
+	end();
+	dropRejectedToken();
+	expect([(await loadPage()).wasTokenRejected, (await loadPage()).wasTokenRejected]).toEqual([isRejected, false]);
+});
+
+test.each([
+	[logOut, [null, null]],
+	[dropRejectedToken, ["", "other"]],
+])("after %o, a tab does not continue with the permanent login of another tab", (end, expected) => {
+	logIn("secret", false);
+	localStorage.setItem("disco-token", "other");
+	end();
+	expect(stored()).toEqual(expected);
+});
+
+test("a login discards what was read anonymously, and repeating it does not reload", () => {
+	const before = [isAnonymous(), loginGeneration.value + 1];
+	for (const isPersistent of [false, true]) logIn("secret", isPersistent);
+	expect([before, isAnonymous(), hasLoginEnded.value]).toEqual([[true, loginGeneration.value], false, false]);
+});
+
+test("tabs with the same token end their login together", async () => {
+	const channels: { name: string; onmessage?: (event: object) => void; postMessage: (data: boolean) => void }[] = [];
+	const sent: boolean[] = [];
+	vi.stubGlobal(
+		"BroadcastChannel",
+		class {
+			readonly name: string;
+			constructor(name: string) {
+				this.name = name;
+				channels.push(this);
+			}
+			postMessage = (data: boolean) => void sent.push(data);
+		},
+	);
+
+	for (const data of [true, false]) {
+		const page = await loadPage();
+		page.followOtherTabs();
+		page.logIn("secret", false);
+		channels.at(-1)?.onmessage?.({ data });
+		expect([page.hasLoginEnded.value, (await loadPage()).wasTokenRejected]).toEqual([true, data]);
+
+		if (data) page.dropRejectedToken();
+		else page.logOut();
+	}
+	expect([channels.map(({ name }) => name), sent]).toEqual([
+		["disco-token secret", "disco-token secret"],
+		[true, false],
+	]);
+});
+
+test.each([
+	["secret", "secret", false],
+	["secret", "other", true],
+	["", "other", false],
+])("a tab with the token %j, which finds %j in the storage, ends its login: %s", async (own, found, ends) => {
+	vi.stubGlobal("BroadcastChannel", class {});
+	localStorage.setItem("disco-token", own);
+	const page = await loadPage();
+	page.followOtherTabs();
+
+	localStorage.setItem("disco-token", found);
+	for (const [, listener] of vi.mocked(addEventListener).mock.calls) (listener as () => void)();
+	expect([page.hasLoginEnded.value, (await loadPage()).wasTokenRejected]).toEqual([ends, false]);
 });
