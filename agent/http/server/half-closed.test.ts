@@ -86,6 +86,38 @@ describe.each([
 	});
 });
 
+it.each([
+	["Connection: close", "HTTP/1.1\r\nHost: localhost\r\nConnection: close"],
+	["HTTP/1.0", "HTTP/1.0"],
+])("responds to half-closed clients with %s that share a blocking query", async (_, version) => {
+	const { exchange, open, store } = await start("TCP", false);
+	await exchange(request("PUT /v1/kv/a", "", "1"));
+
+	const sockets = await Promise.all([open(), open(), open()]);
+	for (const socket of sockets) socket.write(`GET /v1/kv/a?raw&index=1000&wait=10m ${version}\r\n\r\n`);
+	await exchange(request("GET /v1/kv/a"));
+	for (const socket of sockets) expect(await text(socket.end())).toMatch(/^HTTP\/1.1 503 .*the wait was aborted$/s);
+	await expect.poll(() => store.counts().watchedTopics, { interval: 5 }).toBe(0);
+});
+
+it("ends the stream of a half-closed client with the last chunk", async () => {
+	const { open } = await start("TCP", false);
+	const socket = await open();
+	socket.write(request("GET /v1/kv/a?stream", "Connection: close\r\n"));
+	await once(socket, "readable");
+	expect(await text(socket.end())).toMatch(/\r\n0\r\n\r\n$/);
+});
+
+it("lets a client finish a body that it has refused, before it closes the connection", async () => {
+	const { open } = await start("a Unix socket", false);
+	const socket = await open();
+	const put = request("PUT /v1/kv/a", "Connection: close\r\n", "x".repeat(3_000_000));
+	socket.write(put.slice(0, 1000));
+	const [response] = await once(socket, "data");
+	expect(String(response)).toMatch(/^HTTP\/1.1 413 /);
+	expect(await once(socket.end(put.slice(1000)), "close")).toEqual([false]);
+});
+
 it("closes the connection of a client that gives up its request or its TLS handshake", async () => {
 	const { exchange, base } = await start("TCP", true);
 	expect(listStatuses(await exchange(request("PUT /v1/kv/a", "", "value").slice(0, -1)))).toEqual(["400"]);

@@ -170,6 +170,11 @@ export class NodeExchange implements Exchange {
 		return this.#socket.readableEnded;
 	}
 
+	/** Whether the connection closes after the response, as with `Connection: close` or HTTP/1.0. */
+	get isLastRequest(): boolean {
+		return !this.#response.shouldKeepAlive;
+	}
+
 	onInputEnd(listener: (() => void) | undefined): void {
 		if (this.#onInputEnd !== undefined) this.#socket.off("end", this.#onInputEnd);
 		this.#onInputEnd = listener;
@@ -232,11 +237,12 @@ export class NodeExchange implements Exchange {
 		this.#response.end();
 	}
 
-	/** Gives the request up as if the client had disconnected, and closes the connection in an orderly way. */
+	/** Gives the request up as if the client had disconnected, ends its stream if any, and closes the connection. */
 	abandon(): void {
 		const onGone = this.#onGone;
 		this.onGone(undefined);
 		onGone?.();
+		if (this.#response.headersSent) this.#response.end();
 		this.#socket.destroySoon();
 	}
 
