@@ -4,7 +4,9 @@ import type { DnsConfig } from "../config/index.ts";
 import type { CheckRecord, InstanceRecord, NodeRecord, ServiceAddress, StringMap } from "../endpoints/index.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import { nodeMetaTexts } from "./node-meta.ts";
+import { leastRecordBytes, type Room, unlimitedRoom } from "./record-sizes.ts";
 import { type DnsRecord, isEncodableName, isHostName, type RecordData, recordType } from "./records.ts";
+import { findSrv, type InstanceSrv, rememberSrv } from "./srv-cache.ts";
 
 /** The question, and settings for its answers. */
 export interface AnswerContext {
@@ -35,6 +37,11 @@ export type FollowedNames = ReadonlyMap<string, readonly DnsRecord[]>;
 interface Answers {
 	readonly answers: readonly DnsRecord[];
 	readonly additional: readonly DnsRecord[];
+}
+
+interface ServiceAnswers extends Answers {
+	/** Whether an answer points to a host name, so that the result depends on the followed names. */
+	readonly hasHostName: boolean;
 }
 
 /** RFC 2782: clients try lower priorities first. All instances get the same priority. */
@@ -74,7 +81,7 @@ export function isServed(instance: InstanceRecord, onlyPassing: boolean): boolea
  * SRV question needs all of them. Other types need only the first, and only if no instance has an address of the
  * requested type.
  */
-export function namesToFollow(instances: readonly InstanceRecord[], context: AnswerContext): readonly string[] {
+export function namesToFollow(instances: Iterable<InstanceRecord>, context: AnswerContext): readonly string[] {
 	const isSrv = context.type === recordType.SRV;
 	const names: string[] = [];
 	for (const instance of instances) {
@@ -87,17 +94,19 @@ export function namesToFollow(instances: readonly InstanceRecord[], context: Ans
 
 /**
  * Returns the address records of a service's instances, in their order and without duplicates. If there are none,
- * returns a CNAME for the first host name.
+ * returns a CNAME for the first host name. Stops once `room` is exceeded.
  */
 export function serviceAddressAnswers(
-	instances: readonly InstanceRecord[],
+	instances: Iterable<InstanceRecord>,
 	context: AnswerContext,
 	followed: FollowedNames,
-): Answers {
+	room: Room = unlimitedRoom,
+): ServiceAnswers {
 	const { aRecordLimit } = context.options;
 	const answers: DnsRecord[] = [];
 	const seen = new Set<string>();
 	let alias: string | undefined;
+	let bytes = 0;
 
 	for (const instance of instances) {
 		if (aRecordLimit > 0 && answers.length >= aRecordLimit) break;
@@ -109,48 +118,71 @@ export function serviceAddressAnswers(
 		const key = resolved.address.hex;
 		if (seen.has(key)) continue;
 		seen.add(key);
-		answers.push(addressRecord(context.owner, resolved.address, context.ttlSeconds));
+		const answer = addressRecord(context.owner, resolved.address, context.ttlSeconds);
+		answers.push(answer);
+		bytes += leastRecordBytes(answer);
+		if (answers.length > room.answers || bytes > room.bytes) break;
 	}
 
-	if (answers.length > 0 || alias === undefined) return { answers, additional: [] };
+	if (answers.length > 0 || alias === undefined) return { answers, additional: [], hasHostName: false };
 	return {
 		answers: [cnameRecord(context.owner, alias, context.ttlSeconds), ...followedRecords(alias, context, followed)],
 		additional: [],
+		hasHostName: true,
 	};
 }
 
 /**
  * Returns the SRV records of a service's instances, with their addresses as additional records. Each combination of
- * node, address and port appears once.
+ * node, address and port appears once. Stops once `room` is exceeded.
  */
 export function serviceSrvAnswers(
-	instances: readonly InstanceRecord[],
+	instances: Iterable<InstanceRecord>,
 	context: AnswerContext,
 	followed: FollowedNames,
-): Answers {
+	room: Room = unlimitedRoom,
+): ServiceAnswers {
 	const answers: DnsRecord[] = [];
 	const additional: DnsRecord[] = [];
 	const seen = new Set<string>();
+	let hasHostName = false;
+	let bytes = 0;
 
 	for (const instance of instances) {
-		const { node } = instance;
-		const key = srvKey(instance, context);
-		if (seen.has(key)) continue;
-		seen.add(key);
+		const srv = findSrv(instance, context) ?? buildSrv(instance, context, followed);
+		if (srv === undefined || seen.has(srv.key)) continue;
+		seen.add(srv.key);
 
-		const nodeName = `${node.node}.node.${context.datacenter}.${context.domain}`;
-		const resolved = resolveInstanceAddress(instance, context);
-		const content = srvContent(instance, resolved, nodeName, context);
-		if (content === undefined) continue;
-
-		answers.push({ owner: context.owner, ttlSeconds: context.ttlSeconds, data: content });
-		if (resolved.kind === "address")
-			additional.push(addressRecord(content.target, resolved.address, context.ttlSeconds));
-		else if (resolved.kind === "name") additional.push(...followedRecords(resolved.name, context, followed));
-		if (context.options.additionalNodeMetaTxt) additional.push(...metaRecords(nodeName, node.meta, context.ttlSeconds));
+		const answer = { owner: context.owner, ttlSeconds: context.ttlSeconds, data: srv.data };
+		answers.push(answer);
+		for (const record of srv.additional) additional.push(record);
+		hasHostName ||= srv.isHostName;
+		bytes += leastRecordBytes(answer);
+		if (answers.length > room.answers || bytes > room.bytes) break;
 	}
 
-	return { answers, additional };
+	return { answers, additional, hasHostName };
+}
+
+/** Builds an instance's records, and caches them if possible. Returns undefined if the instance is left out. */
+function buildSrv(instance: InstanceRecord, context: AnswerContext, followed: FollowedNames): InstanceSrv | undefined {
+	const { node, service } = instance;
+	const nodeName = `${node.node}.node.${context.datacenter}.${context.domain}`;
+	const resolved = resolveInstanceAddress(instance, context);
+	const data = srvContent(instance, resolved, nodeName, context);
+	if (data === undefined) return undefined;
+
+	const additional: DnsRecord[] = [];
+	if (resolved.kind === "address") additional.push(addressRecord(data.target, resolved.address, context.ttlSeconds));
+	else if (resolved.kind === "name") additional.push(...followedRecords(resolved.name, context, followed));
+	if (context.options.additionalNodeMetaTxt) additional.push(...metaRecords(nodeName, node.meta, context.ttlSeconds));
+
+	const address = chooseAddress(service.address, serviceAddresses(instance), context);
+	const key = `${node.node}\0${address}\0${data.port}`;
+	const srv = { key, data, additional, isHostName: resolved.kind === "name", settings: context };
+	// What a host name leads to depends on other lookups, and on the question's name.
+	if (resolved.kind === "address" && (address === "" || resolved.encoded)) rememberSrv(instance, srv);
+	return srv;
 }
 
 /**
@@ -224,13 +256,6 @@ export function soaRecord(zone: string, soa: DnsConfig["soa"], nowMs: number): D
 			...soa,
 		},
 	};
-}
-
-/** Returns the key of the instance's SRV record. Instances with the same key have the same record. */
-function srvKey(instance: InstanceRecord, context: AnswerContext): string {
-	const { node, service } = instance;
-	const address = chooseAddress(service.address, serviceAddresses(instance), context);
-	return `${node.node}\0${address}\0${choosePort(instance, context.wan)}`;
 }
 
 /** Where an instance or node can be reached. */

@@ -1,15 +1,41 @@
 import type { Random } from "../../lib/env/index.ts";
 
-/** Returns a copy of the array in random order (Fisher-Yates from the front). */
+/** Returns a copy of the array in random order. */
 export function shuffleFromFront<Item>(items: readonly Item[], random: Random): Item[] {
-	const drawn = [...items];
-	for (let at = 0; at < drawn.length - 1; at++) {
-		const chosen = at + Math.floor(random.next() * (drawn.length - at));
-		const displaced = drawn[at] as Item;
-		drawn[at] = drawn[chosen] as Item;
-		drawn[chosen] = displaced;
+	return [...shuffleLazily(items, random)];
+}
+
+/**
+ * Returns the items in random order (Fisher-Yates from the front), and draws each one only when it is first needed.
+ * Every iteration has the same order.
+ */
+export function shuffleLazily<Item>(items: readonly Item[], random: Random): Iterable<Item> {
+	return items.length <= 1 ? items : new LazyShuffle(items, random);
+}
+
+class LazyShuffle<Item> implements Iterable<Item> {
+	readonly #items: Item[];
+	readonly #random: Random;
+	#drawnCount = 0;
+
+	constructor(items: readonly Item[], random: Random) {
+		this.#items = [...items];
+		this.#random = random;
 	}
-	return drawn;
+
+	*[Symbol.iterator](): Iterator<Item> {
+		const items = this.#items;
+		for (let at = 0; at < items.length; at++) {
+			if (at === this.#drawnCount && at < items.length - 1) {
+				const chosen = at + Math.floor(this.#random.next() * (items.length - at));
+				const displaced = items[at] as Item;
+				items[at] = items[chosen] as Item;
+				items[chosen] = displaced;
+				this.#drawnCount++;
+			}
+			yield items[at] as Item;
+		}
+	}
 }
 
 /**

@@ -20,10 +20,11 @@ import {
 	serviceTtlSeconds,
 	ttlSeconds,
 } from "./answers.ts";
-import { shuffleFromFront, shuffleWeighted } from "./draw.ts";
+import { shuffleFromFront, shuffleLazily, shuffleWeighted } from "./draw.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import { matchZone, type NameQuery, parseName, type ZoneName } from "./name.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
+import { type Room, unlimitedRoom } from "./record-sizes.ts";
 import { type DnsRecord, isEncodableName, recordType } from "./records.ts";
 
 /**
@@ -59,8 +60,8 @@ export interface LookupContext {
 	readonly resolveOutside: (name: string) => Promise<readonly DnsRecord[]>;
 	/** Whether the question has an OPT record, in which case long alias chains are allowed. */
 	readonly hasEdns: boolean;
-	/** With this many answers, the response is full, so the remaining instances can be skipped. */
-	readonly answersEnough: number;
+	/** Once the answers exceed this, the response is full, so the remaining instances can be skipped. */
+	readonly room: Room;
 	/** Whether names are interpreted strictly as in Consul 1.14. */
 	readonly compat: boolean;
 	readonly onLeftOut: ReportLeftOut | undefined;
@@ -140,18 +141,39 @@ async function lookUpService(
 	// rather than NXDOMAIN.
 	if (query.service === "") return outcome("failed", { reason: "the service's name is empty" });
 
-	const instances = value.filter((instance) => isServed(instance, options.onlyPassing));
+	const instances = servedInstances(value, options.onlyPassing);
 	const isStale = isStaleResult(knownLeader, options);
 	const ttl = effectiveTtl(serviceTtlSeconds(service, options.serviceTtlMs), isStale);
 
 	const weighted = options.weightedAnswers && baseContext.type !== recordType.SRV;
 	const shuffled = weighted
 		? shuffleWeighted(instances, instanceWeight, context.random)
-		: shuffleFromFront(instances, context.random);
-	const found = await answerWithInstances(shuffled, withTtl(baseContext, ttl), context, depth);
+		: shuffleLazily(instances, context.random);
+	const found =
+		instances.length === 0
+			? noHealthyInstance
+			: await answerWithInstances(shuffled, withTtl(baseContext, ttl), context, depth);
 
 	if (value.length > 0 && isLocalDatacenter(query, context)) context.onUse({ Kind: "service", Name: service });
 	return isStale ? { ...found, isStale } : found;
+}
+
+/** A list stays the same object until the service changes, so it serves as the cache key. */
+const servedByList = new WeakMap<
+	readonly InstanceRecord[],
+	{ readonly onlyPassing: boolean; readonly served: readonly InstanceRecord[] }
+>();
+/** Shorter lists are filtered for each question. */
+const cachedInstancesMin = 8;
+
+function servedInstances(instances: readonly InstanceRecord[], onlyPassing: boolean): readonly InstanceRecord[] {
+	const isLong = instances.length >= cachedInstancesMin;
+	const cached = isLong ? servedByList.get(instances) : undefined;
+	if (cached?.onlyPassing === onlyPassing) return cached.served;
+
+	const served = instances.filter((instance) => isServed(instance, onlyPassing));
+	if (isLong) servedByList.set(instances, { onlyPassing, served });
+	return served;
 }
 
 /** Returns whether the query refers to this datacenter. */
@@ -208,6 +230,8 @@ async function runQuery(
 	const result = await context.queries?.execute(query.query, readOptions(query.datacenter, context));
 	if (result === undefined) return outcome("no-name", { reason: `prepared query "${query.query}" does not exist` });
 
+	if (result.instances.length === 0) return noHealthyInstance;
+
 	const ttl =
 		result.ttlMs === undefined
 			? serviceTtlSeconds(result.service, context.options.serviceTtlMs)
@@ -222,8 +246,8 @@ async function runQuery(
 		depth,
 	);
 	// A prepared query can order its instances by distance from the client, so its answer is valid only for the client's
-	// subnet. NXDOMAIN is the same for everyone.
-	return { ...found, subnetIsGlobal: found.kind === "no-name" };
+	// subnet.
+	return { ...found, subnetIsGlobal: false };
 }
 
 /** Maximum TTL of a stale answer. It is short so that clients see changes within a second after the outage ends. */
@@ -243,29 +267,22 @@ function effectiveTtl(ttl: number, isStale: boolean): number {
 }
 
 const noNames: FollowedNames = new Map();
+const noHealthyInstance = outcome("no-name", { reason: "no instance is healthy" });
 
 async function answerWithInstances(
-	instances: readonly InstanceRecord[],
+	instances: Iterable<InstanceRecord>,
 	context: AnswerContext,
 	lookup: LookupContext,
 	depth: number,
 ): Promise<Outcome> {
-	if (instances.length === 0) return outcome("no-name", { reason: "no instance is healthy" });
 	const buildAnswers = context.type === recordType.SRV ? serviceSrvAnswers : serviceAddressAnswers;
+	// The room applies to the question's own answers, and not to those of an alias that is being followed.
+	const room = depth === aliasDepthMax ? lookup.room : unlimitedRoom;
 
-	// A response has room for only a few of a large service's instances. Allow for some duplicates among the first ones.
-	const first = instances.slice(0, 2 * lookup.answersEnough);
-	if (depth === aliasDepthMax && first.length < instances.length && namesToFollow(first, context).length === 0) {
-		const built = buildAnswers(first, context, noNames);
-		if (built.answers.length >= lookup.answersEnough) return outcome("found", built);
+	let built = buildAnswers(instances, context, noNames, room);
+	if (built.hasHostName) {
+		built = buildAnswers(instances, context, await followNames(namesToFollow(instances, context), lookup, depth), room);
 	}
-
-	const names = namesToFollow(instances, context);
-	const built = buildAnswers(
-		instances,
-		context,
-		names.length === 0 ? noNames : await followNames(names, lookup, depth),
-	);
 	return outcome(built.answers.length === 0 ? "no-data" : "found", built);
 }
 

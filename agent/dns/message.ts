@@ -1,3 +1,5 @@
+import { encodeName } from "./encoded-names.ts";
+import { recordBytes, textBytes } from "./record-sizes.ts";
 import type { DnsRecord, Sections } from "./records.ts";
 import { recordType, responseCode } from "./records.ts";
 
@@ -239,6 +241,37 @@ export function encodedBytes(response: ResponseMessage, compress: boolean): numb
 	return write(response, compress) ?? Number.POSITIVE_INFINITY;
 }
 
+/**
+ * Returns how many answers fit into `bytesMax` together with their additional records, in a message without other
+ * records. It writes each record once, and stops at the first answer that does not fit.
+ */
+export function countFitting(
+	response: ResponseMessage,
+	additionalFor: (answer: DnsRecord) => readonly DnsRecord[],
+	bytesMax: number,
+	compress: boolean,
+): number {
+	const writer = new MessageWriter(response.query.question, compress);
+	writer.writeHeader(response);
+	let additionalBytes = 0;
+	let count = 0;
+
+	for (const answer of response.answers) {
+		if (!writer.writeRecord(answer)) break;
+		const answersEnd = writer.at;
+		// Additional records follow all the answers, so in a large message their names may be out of a pointer's reach.
+		writer.remembersNames = bytesMax <= pointerMax;
+		for (const record of additionalFor(answer)) if (!writer.writeRecord(record)) return count;
+		if (writer.at + additionalBytes > bytesMax) break;
+
+		additionalBytes += writer.at - answersEnd;
+		writer.at = answersEnd;
+		writer.remembersNames = true;
+		count++;
+	}
+	return count;
+}
+
 /** Writes the message into `scratch`. Returns its length, or undefined if it is too large. */
 function write(response: ResponseMessage, compress: boolean): number | undefined {
 	const writer = new MessageWriter(response.query.question, compress);
@@ -268,6 +301,8 @@ const uncompressible = false;
 class MessageWriter {
 	// The offset at which the next byte is written.
 	at = 0;
+	/** Whether later names may point to the names that are written now. */
+	remembersNames = true;
 	/**
 	 * Offsets of the names written so far, and of their suffixes. The keys are case-sensitive, so that each owner keeps
 	 * its spelling.
@@ -411,23 +446,31 @@ class MessageWriter {
 		}
 
 		if (this.#compress && !this.#isQuestionIndexed) this.#indexQuestion();
-		for (let rest = name; rest !== ""; ) {
-			const knownOffset = this.#compress ? this.#offsets.get(rest) : undefined;
-			if (knownOffset !== undefined && mayPoint) {
-				this.#writePointer(knownOffset);
-				return;
-			}
-			if (knownOffset === undefined && this.#compress && this.at <= pointerMax) this.#offsets.set(rest, this.at);
-
-			const dot = rest.indexOf(".");
-			const label = dot < 0 ? rest : rest.slice(0, dot);
-			const length = scratch.write(label, this.at + 1);
-			scratch[this.at] = length;
-			this.at += 1 + length;
-			rest = dot < 0 ? "" : rest.slice(dot + 1);
+		const knownOffset = mayPoint ? this.#offsets.get(name) : undefined;
+		if (knownOffset !== undefined) {
+			this.#writePointer(knownOffset);
+			return;
 		}
 
-		scratch[this.at++] = 0;
+		const encoded = encodeName(name);
+		scratch.set(encoded.wire, this.at);
+		this.at += encoded.wire.length;
+		if (!this.#compress) return;
+
+		for (let suffix = encoded; suffix.parent !== undefined; suffix = suffix.parent) {
+			const start = this.at - suffix.wire.length;
+			const suffixOffset = this.#offsets.get(suffix.text);
+			if (suffixOffset === undefined) {
+				if (this.remembersNames && start <= pointerMax) this.#offsets.set(suffix.text, start);
+				continue;
+			}
+
+			// The shorter suffixes are known, too.
+			if (!mayPoint) return;
+			this.at = start;
+			this.#writePointer(suffixOffset);
+			return;
+		}
 	}
 
 	/**
@@ -450,10 +493,12 @@ class MessageWriter {
 	 */
 	#indexQuestion(): void {
 		this.#isQuestionIndexed = true;
-		const { labels, wire } = this.#question;
+		const { name, labels, wire } = this.#question;
 		let offset = 0;
-		for (let index = 0; index < labels.length; index++) {
-			this.#offsets.set(labels.slice(index).join("."), headerBytes + offset);
+		let start = 0;
+		for (const label of labels) {
+			this.#offsets.set(name.slice(start), headerBytes + offset);
+			start += label.length + 1;
 			offset += 1 + (wire[offset] ?? 0);
 		}
 	}
@@ -465,35 +510,4 @@ export function uncompressedBytes({ query, answers, authority, additional, edns 
 	for (const section of [answers, authority, additional]) for (const record of section) bytes += recordBytes(record);
 	// An OPT record has 11 bytes, and the header of its client subnet option has 4 more.
 	return edns === undefined ? bytes : bytes + 15 + staleOption.length + (edns.clientSubnet?.length ?? 0);
-}
-
-/** Returns the length of a record without compression. */
-export function recordBytes({ owner, data }: DnsRecord): number {
-	return nameBytes(owner) + 10 + dataBytes(data);
-}
-
-function dataBytes(data: DnsRecord["data"]): number {
-	switch (data.kind) {
-		case "A":
-		case "AAAA":
-			return data.address.length;
-		case "CNAME":
-		case "NS":
-		case "PTR":
-			return nameBytes(data.target);
-		case "SRV":
-			return 6 + nameBytes(data.target);
-		case "TXT":
-			return data.texts.reduce((sum, text) => sum + 1 + text.length, 0);
-		case "SOA":
-			return nameBytes(data.primary) + nameBytes(data.mailbox) + 20;
-	}
-}
-
-function textBytes({ data }: DnsRecord): number {
-	return data.kind === "TXT" ? dataBytes(data) : 0;
-}
-
-function nameBytes(name: string): number {
-	return name === "" ? 1 : Buffer.byteLength(name) + 2;
 }

@@ -35,5 +35,9 @@ function quoteValue(value: string): string {
 
 function splitIntoChunks(text: Uint8Array): readonly Uint8Array[] {
 	const count = Math.max(1, Math.ceil(text.length / textBytesMax));
-	return Array.from({ length: count }, (_, at) => text.subarray(at * textBytesMax, (at + 1) * textBytesMax));
+	const chunks: Uint8Array[] = [];
+	// The chunks are copies, so that a cached record does not hold on to Node's buffer pool.
+	for (let at = 0; at < count; at++)
+		chunks.push(new Uint8Array(text.subarray(at * textBytesMax, (at + 1) * textBytesMax)));
+	return chunks;
 }

@@ -2,6 +2,7 @@ import type { DnsAnswer, DnsAnswerRecord, DnsQuestionType } from "../../lib/api/
 import { formatIpAddress } from "../../lib/net/ip-address.ts";
 import { type LookupContext, lookUp } from "./lookup.ts";
 import { matchZone } from "./name.ts";
+import { unlimitedRoom } from "./record-sizes.ts";
 import { type DnsRecord, type RecordData, recordType } from "./records.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { udpAnswersMax } from "./truncate.ts";
@@ -44,7 +45,7 @@ export function createReadableLookup(deps: ResponderDependencies): ReadableLooku
 			// Callers may only query the served domains, so the recursors are not used.
 			resolveOutside: async () => [],
 			hasEdns: true,
-			answersEnough: Number.POSITIVE_INFINITY,
+			room: unlimitedRoom,
 			compat: deps.compat ?? false,
 			onLeftOut: undefined,
 			onUse: () => {},

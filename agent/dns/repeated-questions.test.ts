@@ -87,3 +87,68 @@ it.each([
 		expect([await ask("big"), await ask("dup")]).toEqual([1, 2].map(() => [count, true]));
 	},
 );
+
+/** Returns a responder whose lookups return the same objects until they are replaced, as a server's do. */
+async function setUpLargeService(count: number) {
+	const catalog = createTestCatalog();
+	for (let number = 0; number < count; number++) {
+		catalog.node(`n${1000 + number}`, `10.1.${number >> 8}.${number & 255}`);
+		catalog.service(`n${1000 + number}`, { service: "web", port: 80 });
+	}
+	const read = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
+	const result = await catalog.endpoints.health.service("web", read);
+
+	const state = { options: defaultDnsConfig, instances: result.value, draws: 0 };
+	const random = fakeRandom(1);
+	const next = () => {
+		state.draws++;
+		return random.next();
+	};
+	const service = async () => ({ ...result, value: state.instances });
+	const respond = createResponder({
+		endpoints: { ...catalog.endpoints, health: { ...catalog.endpoints.health, service } },
+		options: () => state.options,
+		datacenter: "dc1",
+		clock: new FakeClock(0),
+		random: { ...random, next },
+		logger: silentLogger,
+	});
+
+	const ask = async (udpPayloadSize: number, name = "web.service.consul") => {
+		const additionals = [{ type: "OPT", name: ".", udpPayloadSize } as Answer];
+		const reply = await respond(encode({ id: 1, questions: [{ name, type: "SRV" }], additionals }), "udp");
+		const message = decode(reply ?? Buffer.alloc(0));
+		const answers = (message.answers ?? []).filter((answer) => answer.type === "SRV");
+		const addresses = (message.additionals ?? []).filter((record) => record.type !== "OPT");
+		return { answers, targets: answers.map(({ data }) => data.target), owners: addresses.map(({ name }) => name) };
+	};
+	return { state, ask };
+}
+
+it.each([
+	[8192, 142],
+	[65_535, 640],
+])("draws little more than it sends, with an address for each SRV answer, at EDNS size %i", async (size, count) => {
+	const { state, ask } = await setUpLargeService(2000);
+	const first = await ask(size);
+	expect(first.targets).toHaveLength(count);
+	expect(first.owners).toEqual(first.targets);
+	expect(state.draws).toBeLessThan(1.5 * count);
+	expect((await ask(size)).targets).not.toEqual(first.targets);
+});
+
+it("reuses an instance's SRV records only for the same instance and settings", async () => {
+	const { state, ask } = await setUpLargeService(10);
+	expect((await ask(4096)).answers).toHaveLength(10);
+
+	// This is what a token with fewer permissions gets.
+	state.instances = state.instances.slice(0, 1);
+	expect((await ask(4096)).targets).toEqual(["n1000.node.dc1.consul"]);
+	expect((await ask(4096, "_web._tcp.consul")).answers).toMatchObject([{ name: "_web._tcp.consul" }]);
+
+	state.instances = state.instances.map((each) => ({ ...each, node: { ...each.node, meta: { a: "b" } } }));
+	expect((await ask(4096)).owners).toHaveLength(2);
+	state.options = { ...state.options, additionalNodeMetaTxt: false };
+	expect((await ask(4096)).owners).toHaveLength(1);
+	expect((await ask(4096, "web.service.CONSUL")).targets).toEqual(["n1000.node.dc1.CONSUL"]);
+});

@@ -1,11 +1,5 @@
-import {
-	encodedBytes,
-	messageBytesMax,
-	type QueryMessage,
-	type ResponseMessage,
-	recordBytes,
-	uncompressedBytes,
-} from "./message.ts";
+import { countFitting, encodedBytes, type QueryMessage, type ResponseMessage, uncompressedBytes } from "./message.ts";
+import { leastRecordBytes, type Room } from "./record-sizes.ts";
 import { type DnsRecord, recordType } from "./records.ts";
 
 /** Maximum size of a UDP answer without EDNS (RFC 1035 section 4.2.1). */
@@ -45,38 +39,29 @@ export function fitResponse(response: ResponseMessage, options: FitOptions): Res
 	const answerLimit = udpAnswersMax(options.udpAnswerLimit);
 	const isSrv = response.query.question.type === recordType.SRV;
 
-	const capped = truncateAnswers(response, answersMaxFor(transport, isSrv), "all");
-	const exceedsAnswerLimit = limits.isPlain && originalCount > answerLimit;
 	// If the answer limit applies, the message must fit uncompressed, because a forwarder may decompress it for clients
 	// without EDNS.
-	const fitted = exceedsAnswerLimit
-		? fitBytes(truncateAnswers(capped, answerLimit, "matching"), limits, false)
-		: fitBytes(capped, limits, compress);
+	const fitted =
+		limits.isPlain && originalCount > answerLimit
+			? fitBytes(truncateAnswers(response, answerLimit), limits, false)
+			: fitBytes(capAnswers(response, answersMaxFor(transport, isSrv)), limits, compress);
 
 	const truncated = fitted.answers.length < originalCount;
 	return truncated === fitted.truncated ? fitted : { ...fitted, truncated };
 }
 
-/** The size of the smallest answer for an instance: an A record with a compression pointer as its owner name. */
-const smallestAnswerBytes = 16;
-
-/**
- * Returns a number of answers from which on more answers do not change the result of `fitResponse`, because it already
- * removes some of them in the same way.
- */
-export function countEnoughAnswers({ edns, question }: QueryMessage, transport: "udp" | "tcp"): number {
-	const { isPlain, searchBytesMax } = sizeLimitsFor(transport, edns?.udpSizeBytes);
-	if (isPlain) return plainUdpAnswersMax + 1;
-
-	const farOverLimit = Math.ceil((searchBytesMax + stepwiseBytesMax) / smallestAnswerBytes);
-	return 1 + Math.min(farOverLimit, answersMaxFor(transport, question.type === recordType.SRV));
+/** Returns the room for answers. Once it is exceeded, more answers do not change the result of `fitResponse`. */
+export function roomFor({ edns, question }: QueryMessage, transport: "udp" | "tcp", udpAnswerLimit: number): Room {
+	const { isPlain, untruncatedBytesMax } = sizeLimitsFor(transport, edns?.udpSizeBytes);
+	if (isPlain) return { answers: udpAnswersMax(udpAnswerLimit), bytes: Number.POSITIVE_INFINITY };
+	return { answers: answersMaxFor(transport, question.type === recordType.SRV), bytes: untruncatedBytesMax };
 }
 
 /** The size limits for one client. There are two byte limits because Consul uses two, and we truncate as it does. */
 interface SizeLimits {
 	/** A message of up to this size is not truncated. */
 	readonly untruncatedBytesMax: number;
-	/** The size that the binary search aims for when it truncates a much larger message. */
+	/** The size that Consul's binary search aims for when it truncates a much larger message. */
 	readonly searchBytesMax: number;
 	/** Whether the client uses UDP and accepts at most 512 bytes. In that case, the number of answers is limited too. */
 	readonly isPlain: boolean;
@@ -110,89 +95,77 @@ function answersMaxFor(transport: "udp" | "tcp", isSrv: boolean): number {
 const stepwiseBytesMax = 100;
 
 /**
- * Removes answers until the message fits, in the same steps as Consul. As in Consul, unneeded additional records are
- * dropped only after an answer has been removed, so an answer is lost even if dropping them would have been enough.
+ * Removes answers until the message fits, with the same result as Consul. If a message is only slightly too large,
+ * Consul drops unneeded additional records only after an answer, which is lost even if dropping them had been enough.
  */
 function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boolean): ResponseMessage {
-	let fitted = response;
-	if (uncompressedBytes(response) <= limits.untruncatedBytesMax) return response;
+	const { answers } = response;
+	const bytesMax = limits.untruncatedBytesMax;
+	if (answers.length <= 1) return response;
 
-	while (fitted.answers.length > 1 && encodedBytes(fitted, compress) > limits.untruncatedBytesMax) {
-		const withoutAuthority = { ...fitted, authority: [] };
-		const isFarOverLimit = encodedBytes(withoutAuthority, compress) - limits.searchBytesMax > stepwiseBytesMax;
-		const count = isFarOverLimit
-			? searchFittingCount(withoutAuthority, limits.searchBytesMax, compress)
-			: fitted.answers.length - 1;
-		fitted = truncateAnswers(withoutAuthority, count, "matching");
+	let countMax = answers.length;
+	if (answers.reduce((sum, answer) => sum + leastRecordBytes(answer), 0) <= bytesMax) {
+		if (uncompressedBytes(response) <= bytesMax) return response;
+		const bytes = encodedBytes(response, compress);
+		if (bytes <= bytesMax) return response;
+
+		const hasAuthority = response.authority.length > 0;
+		const bytesWithoutAuthority = hasAuthority ? encodedBytes({ ...response, authority: [] }, compress) : bytes;
+		if (bytesWithoutAuthority - limits.searchBytesMax <= stepwiseBytesMax) countMax--;
 	}
-	return fitted;
+
+	const additionalFor = createMatcher(response.additional);
+	const matched: (readonly DnsRecord[])[] = [];
+	const matchNext = (answer: DnsRecord) => {
+		const records = additionalFor(answer);
+		matched.push(records);
+		return records;
+	};
+	const count = Math.max(1, Math.min(countMax, countFitting(response, matchNext, bytesMax, compress)));
+
+	const additional: DnsRecord[] = [];
+	for (const records of matched.slice(0, count)) for (const record of records) additional.push(record);
+	return { ...response, answers: answers.slice(0, count), authority: [], additional, edns: undefined };
 }
 
-/**
- * Finds the largest number of answers that fit, by binary search. This works because adding answers never makes a
- * message shorter.
- */
-function searchFittingCount(response: ResponseMessage, bytesMax: number, compress: boolean): number {
-	let low = 1;
-	let high = Math.min(response.answers.length, fittingCountBound(response, bytesMax, compress));
-	while (low < high) {
-		const middle = Math.ceil((low + high) / 2);
-		if (encodedBytes(truncateAnswers(response, middle, "matching"), compress) <= bytesMax) low = middle;
-		else high = middle - 1;
-	}
-	return low;
+/** Applies `answersMax`. Unlike Consul, it leaves no additional records of the answers that it removes. */
+function capAnswers(response: ResponseMessage, countMax: number): ResponseMessage {
+	if (response.answers.length <= countMax) return response;
+	if (response.additional.length > 0) return truncateAnswers(response, countMax);
+	return { ...response, answers: response.answers.slice(0, countMax) };
 }
 
-/** The smallest possible size of a record: its fixed fields, plus a compression pointer as its owner name. */
-const smallestRecordBytes = 12;
-
-/** Returns a cheap upper bound on the number of answers that fit, so that a huge message is not encoded many times. */
-function fittingCountBound(response: ResponseMessage, bytesMax: number, compress: boolean): number {
-	if (compress) return Math.max(1, Math.floor(Math.min(bytesMax, messageBytesMax) / smallestRecordBytes));
-	let bytes = 0;
-	const firstOverLimit = response.answers.findIndex((record) => {
-		bytes += recordBytes(record);
-		return bytes > bytesMax;
-	});
-	return firstOverLimit < 0 ? response.answers.length : Math.max(1, firstOverLimit);
-}
-
-/**
- * Keeps the first `count` answers. With `all`, every additional record is kept. With `matching`, only the additional
- * records that belong to the remaining answers are kept, and the EDNS record is dropped.
- */
-function truncateAnswers(response: ResponseMessage, count: number, additional: "all" | "matching"): ResponseMessage {
-	if (response.answers.length <= count && additional === "all") return response;
+/** Keeps the first `count` answers and the additional records that belong to them, and drops the EDNS record. */
+function truncateAnswers(response: ResponseMessage, count: number): ResponseMessage {
 	const answers = response.answers.slice(0, count);
-	if (additional === "all") return { ...response, answers };
-	const { edns: _dropped, ...withoutEdns } = response;
-	return { ...withoutEdns, answers, additional: matchingAdditional(answers, response.additional) };
+	const additionalFor = createMatcher(response.additional);
+	const additional: DnsRecord[] = [];
+	for (const answer of answers) for (const record of additionalFor(answer)) additional.push(record);
+	return { ...response, answers, additional, edns: undefined };
 }
 
-/**
- * Returns the first additional record for each answer's target, plus the records that its aliases lead to, in answer
- * order and without duplicates.
- */
-function matchingAdditional(answers: readonly DnsRecord[], additional: readonly DnsRecord[]): readonly DnsRecord[] {
-	if (additional.length === 0) return additional;
+const noRecords: readonly DnsRecord[] = [];
 
-	const byOwner = new Map<string, DnsRecord>();
+/**
+ * Returns a function that finds the first additional record for an answer's target, plus the records that its aliases
+ * lead to. It returns each record only once.
+ */
+function createMatcher(additional: readonly DnsRecord[]): (answer: DnsRecord) => readonly DnsRecord[] {
+	if (additional.length === 0) return () => noRecords;
+
+	const unused = new Map<string, DnsRecord>();
 	for (const record of additional) {
 		const owner = record.owner.toLowerCase();
-		if (!byOwner.has(owner)) byOwner.set(owner, record);
+		if (!unused.has(owner)) unused.set(owner, record);
 	}
 
-	const chosen = new Set<DnsRecord>();
-	for (const { data } of answers) {
-		let target = data.kind === "SRV" || data.kind === "CNAME" ? data.target : undefined;
-		while (target !== undefined) {
-			const record = byOwner.get(target.toLowerCase());
-			// Stop at a record that was already chosen, in case the aliases form a loop.
-			if (record === undefined || chosen.has(record)) break;
-			chosen.add(record);
-			target = record.data.kind === "CNAME" ? record.data.target : undefined;
-		}
-	}
-
-	return [...chosen];
+	const take = (target: string): readonly DnsRecord[] => {
+		const owner = target.toLowerCase();
+		const record = unused.get(owner);
+		if (record === undefined) return noRecords;
+		// This also ends a loop of aliases.
+		unused.delete(owner);
+		return record.data.kind === "CNAME" ? [record, ...take(record.data.target)] : [record];
+	};
+	return ({ data }) => (data.kind === "SRV" || data.kind === "CNAME" ? take(data.target) : noRecords);
 }
