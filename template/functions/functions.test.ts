@@ -357,6 +357,14 @@ describe("API functions", () => {
 		expect(await each('{{ range .ServiceMeta | entriesFor "prometheus" }}x{{ end }}')).toBe("");
 	});
 
+	it("give the entries of a map in the order of their keys, however the map was built", async () => {
+		const { text } = await render(
+			'{{ range sprig_dict "db.host" "dot" "db-host" "dash" | entriesFor "prometheus" }}{{ .SafeName }}={{ .Value }} {{ end }}',
+			{},
+		);
+		expect(text).toBe("db_host=dash db_host_f8ab1374=dot ");
+	});
+
 	it("read endpoints", async () => {
 		const endpoint = (target: string, text: string) =>
 			render(
