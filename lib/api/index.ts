@@ -78,6 +78,7 @@ export {
 	isDrainReason,
 	isMaintenanceCheck,
 	nodeMaintenanceId,
+	requestedDrainSuffix,
 	serviceMaintenancePrefix,
 } from "./maintenance.ts";
 export type {

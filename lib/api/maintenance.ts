@@ -15,3 +15,6 @@ export function isMaintenanceCheck(checkId: string): boolean {
 export const drainReasonPrefix = "draining until ";
 
 export const isDrainReason = (reason: string): boolean => reason.startsWith(drainReasonPrefix);
+
+/** The end of a drain's reason if a user has asked for the drain, and the container is not known to be stopping. */
+export const requestedDrainSuffix = ", on request";

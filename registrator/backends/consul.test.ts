@@ -21,6 +21,24 @@ test.each([
 	expect(statuses).toEqual([expected, undefined]);
 });
 
+test.each([
+	["draining until 2030-01-01T00:00:00.000Z", true],
+	["draining until 2030-01-01T00:00:00.000Z, on request", false],
+])("is the maintenance %j a drain that the registrator ends? %s", async (Notes, isOurs) => {
+	const check = { CheckID: "_service_maintenance:web", Type: "maintenance", Notes };
+	const ended: string[] = [];
+	const agent = {
+		checks: async () => ({ check }),
+		instanceHealth: async () => ({ Checks: [check] }),
+		serviceMaintenance: async (id: string) => void ended.push(id),
+	};
+	const { conditions } = createConsulBackend({ agent } as unknown as Client);
+
+	await conditions?.write({ ...toRegistryEntry(registration("web", 80)), id: "web" }, { drain: "ended" });
+	const expected = isOurs ? ["web"] : [];
+	expect([[...((await conditions?.draining()) ?? [])], ended]).toEqual([expected, expected]);
+});
+
 const changes = {
 	name: "other",
 	tags: ["a"],

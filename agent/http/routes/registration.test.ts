@@ -162,7 +162,7 @@ describe("draining", () => {
 		expect((await put(`${base}/v1/agent/service/drain/a?for=20s`)).status).toBe(200);
 		const [check] = await list(`${base}/v1/health/checks/a`);
 		expect(check).toMatchObject({ CheckID: "_service_maintenance:a", Status: "critical" });
-		const [, until = ""] = /^draining until (.+)$/.exec(String(check?.["Notes"])) ?? [];
+		const [, until = ""] = /^draining until (.+), on request$/.exec(String(check?.["Notes"])) ?? [];
 		expect(Date.parse(until)).toBeGreaterThanOrEqual(beforeMs + 20_000);
 		expect(await list(`${base}/v1/health/service/a?passing`)).toEqual([]);
 	});
