@@ -65,9 +65,9 @@ export class RouteMeter {
 		return new Map([...this.instances].filter(([suffix]) => suffixes.has(suffix)));
 	}
 
-	/** Counts a visitor who gave up waiting for an instance. */
-	addGiveUp(instance: MeteredInstance): void {
-		instance.tally.gaveUp++;
+	/** Counts a visitor who gave up waiting for an instance, or while the route had none. */
+	addGiveUp(instance: MeteredInstance | undefined): void {
+		if (instance !== undefined) instance.tally.gaveUp++;
 		this.total.gaveUp++;
 		this.#gaveUpSinceReading++;
 	}

@@ -3,7 +3,9 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import type { RouteTraffic } from "../../lib/api/index.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { routeHaproxies } from "../support/balancer.ts";
@@ -202,4 +204,24 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 			.toContainEqual(expect.objectContaining({ Cause: expect.stringContaining("no instance") }));
 		expect(site.balancer.output()).not.toContain("Lua function");
 	});
+
+	test("a visitor who leaves while its instance refuses connections is an error of the route", async () => {
+		const route = "http://leaves.test";
+		await stopInstance("leaves", { route, route_hold: "4s" }, route, true);
+
+		const visitor = connect(site.balancer.httpPort, site.balancer.host);
+		visitor.write("GET / HTTP/1.1\r\nHost: leaves.test\r\n\r\n");
+		await expect.poll(countOpen).toBe(1);
+		// That is longer than a click on another link, and shorter than the wait limit.
+		await setTimeout(1_500);
+		visitor.destroy();
+
+		const countErrors = async () => {
+			const routes: { Address: string; Traffic: RouteTraffic }[] = JSON.parse(
+				(await site.routes("-format=json")).stdout,
+			);
+			return routes.find(({ Address }) => Address === route)?.Traffic.Errors;
+		};
+		await expect.poll(countErrors, { timeout: 20_000, interval: 1_000 }).toBe(1);
+	}, 40_000);
 });
