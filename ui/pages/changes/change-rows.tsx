@@ -194,7 +194,9 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 	const state = entry.Starting === "after" ? "starting" : stateOfCheck(check, after ?? "passing");
 	// A connection error names the address of one instance.
 	const reason = group.length > 1 && parseCause(output ?? "").code === "" ? causeOf(entry) : (output ?? "");
-	const attribution = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
+	// An agent deregisters a service with the token that registered it, whoever has asked for that.
+	const by = kind === "service" ? "with the token of" : "by";
+	const attribution = [kind !== "check" && author && `${by} ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
 
 	return (
 		<span title={attribution || undefined}>
