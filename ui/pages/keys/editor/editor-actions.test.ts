@@ -35,9 +35,31 @@ const restore = (over: typeof current | null) => async () =>
 	actions.confirmRestore({ Key: "a", bytes, flags: "0" } as Revision, over, () => {});
 const undo = () => actions.confirmUndo(current);
 
+/** Lets the user choose this file, and returns the elements that the page clicks. */
+function chooseFile(file?: Partial<File>) {
+	const clicked: { download?: string }[] = [];
+	const createElement = () => ({
+		files: [file],
+		onchange() {},
+		click() {
+			clicked.push(this as object);
+			this.onchange();
+		},
+	});
+	Object.assign(document, { createElement });
+	return clicked;
+}
+
+const upload = (over: typeof current | null) => () => {
+	chooseFile(new File(["new"], "value.txt"));
+	return actions.promptForFile("a", over);
+};
+
 const writes: [string, () => Promise<void>, object[], string][] = [
 	["restoring a value", restore(current), [], "PUT /v1/kv/a 7"],
 	["restoring a deleted key", restore(null), [], "PUT /v1/kv/a 0"],
+	["uploading a value", upload(current), [], "PUT /v1/kv/a 7"],
+	["uploading a new key", upload(null), [], "PUT /v1/kv/a 0"],
 	["undoing a change", undo, [revision(3), revision(7)], "PUT /v1/kv/a 7"],
 	[
 		"undoing a key's creation",
@@ -125,4 +147,71 @@ test.each([
 	expect(dryRuns()).toEqual([true, false]);
 	expect(requests[1]?.url.searchParams.get("preview")).toBe(Preview.ID);
 	expect(notice().endsWith("Undo")).toBe(!isFinal);
+});
+
+test.each([
+	["a value", 16, () => actions.promptForFile("a", null), "larger than 16 MiB"],
+	["an import", 4, () => actions.promptForImport(""), "disco kv import @big.json"],
+])("the file for %s may have %d MiB, and no more", async (_, mebibytes, prompt, message) => {
+	const file = { name: "big.json", text: async () => "[]", arrayBuffer: async () => new ArrayBuffer(0) };
+	chooseFile({ ...file, size: mebibytes * 1024 ** 2 });
+	await prompt();
+	expect(dialog().title).toContain("big.json");
+
+	chooseFile({ ...file, size: mebibytes * 1024 ** 2 + 1 });
+	await expect(prompt()).rejects.toThrow(message);
+});
+
+test.each([
+	[["app/a", "app/b"], ""],
+	[["app/a", "b/app/"], "app/"],
+])("an import of %j into app/ suggests the prefix %j", async (keys, initial) => {
+	chooseFile(new File([JSON.stringify(keys.map((key) => ({ key })))], "keys.json"));
+	await actions.promptForImport("app/");
+	expect(dialog().field).toMatchObject({ initial });
+});
+
+test.each([
+	[413, "disco kv import -prefix app/ @keys.json"],
+	[500, /^(?!.*disco kv import).*refused/],
+])("an import that gets the status %d reports no success", async (status, message) => {
+	stubAgent(() => new Response("refused", { status }));
+	chooseFile(new File(["[]"], "keys.json"));
+	await actions.promptForImport("");
+
+	await expect(dialog().run("app")).rejects.toThrow(message);
+	expect(notice()).toBe("");
+});
+
+test.each([
+	["app/a", "b", "b"],
+	["app/a", "b/", "b/a"],
+	["app/", "b", "b/"],
+	["app/", "b/", "b/"],
+])("a copy of %s to %j gets the name %s, and keeps the original", async (from, typed, to) => {
+	const requests = stubAgent(() => noChanges);
+	actions.promptForCopy(from, false);
+	await expect(dialog().run("")).rejects.toThrow("another name");
+
+	await dialog().run(typed);
+	expect([dialog().title, requests[0]?.url.searchParams.has("move")]).toEqual([`Copy ${from} to ${to}`, false]);
+});
+
+test("looking for Undo after a write does not undo it", async () => {
+	const requests = stubAgent(() => [{ Key: "a", Flags: 0, Value: btoa("old"), ModifyIndex: 8 }]);
+	await actions.reportWrite("Saved.", current);
+	expect(requests.filter(({ method }) => method !== "GET").map(({ url }) => url.searchParams.has("dry"))).toEqual([
+		true,
+	]);
+});
+
+test.each([
+	[["app/db/"], false, "app-db.json"],
+	[["app/a", "app/b"], true, "app.json"],
+	[["a", "b"], false, "keys.json"],
+])("a download of %j says whether keys were hidden: %s", async (names, isHidden, download) => {
+	stubAgent(() => Response.json([], { headers: { "X-Consul-Results-Filtered-By-ACLs": String(isHidden) } }));
+	const clicked = chooseFile();
+	await actions.downloadKeys(names);
+	expect([clicked, notice().includes("incomplete")]).toMatchObject([[{ download }], isHidden]);
 });
