@@ -11,7 +11,7 @@ import { recordType, responseCode } from "./records.ts";
 
 export const headerBytes = 12;
 /** Maximum size of a message, because its length has 16 bits on TCP. */
-export const messageBytesMax = 65_535;
+const messageBytesMax = 65_535;
 
 const opcodeQuery = 0;
 const opcodeNotify = 4;
