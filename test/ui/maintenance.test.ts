@@ -68,6 +68,7 @@ describe("maintenance in Chromium", () => {
 		await button(page, "Details of mail@n1").click();
 		await button(page, "Deregister mail@n1").click();
 		await page.getByText(/If a configuration file defines it, remove it there too/).waitFor();
+		await page.getByLabel("Type mail to continue").waitFor();
 		await ui.leave();
 	});
 
@@ -76,6 +77,8 @@ describe("maintenance in Chromium", () => {
 		await page.getByRole("checkbox", { name: "Select n1" }).click();
 		await button(page, "Maintenance…").click();
 		await page.getByText("No instances of mail remain for its clients.").waitFor();
+		expect(await button(page, "Start maintenance").isDisabled()).toBe(true);
+		await page.getByLabel("Type n1 to continue").fill("n1");
 		await button(page, "Start maintenance").click();
 		await page.getByText("Maintenance started for n1.").waitFor();
 

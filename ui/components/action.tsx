@@ -4,15 +4,15 @@ import { useRef } from "preact/hooks";
 import { describeFailedAction } from "../api/request.ts";
 import { CloseButton, Dialog, showDialog } from "./dialog.tsx";
 import { notify } from "./notices.tsx";
+import { mayTakeLast, Remaining, useRemaining, type Withdrawal } from "./remaining.tsx";
 
 /** An action that the user must confirm in a dialog. */
 export interface Action {
 	readonly title: string;
-	/**
-	 * Describes what will happen: "Takes web-3 out of service. 11 of 12 instances remain." It may be a component that
-	 * fetches such numbers itself.
-	 */
+	/** Describes what will happen: "Takes web-3 out of service." */
 	readonly effect: ComponentChildren;
+	/** Set if the action takes instances out of service. It cannot be confirmed before the rest have been counted. */
+	readonly withdrawal?: Withdrawal;
 	/** The verb on the button, such as "Delete". */
 	readonly verb: string;
 	/** A text that the user must type to confirm a high-impact action. */
@@ -36,7 +36,12 @@ export function confirmAction(action: Action): void {
 	showDialog(<ConfirmDialog key={dialogCount} action={action} />);
 }
 
-function ConfirmDialog({ action: { title, effect, verb, typed, field, run } }: { readonly action: Action }) {
+function ConfirmDialog({ action }: { readonly action: Action }) {
+	const { title, effect, withdrawal, verb, field, run } = action;
+	const remaining = useRemaining(withdrawal);
+	const isCounting = withdrawal !== undefined && remaining === undefined;
+	const typed = action.typed ?? (mayTakeLast(remaining) ? withdrawal?.name : undefined);
+
 	const form = useRef<HTMLFormElement>(null);
 	const text = useSignal(field?.initial ?? "");
 	const confirmation = useSignal("");
@@ -64,7 +69,10 @@ function ConfirmDialog({ action: { title, effect, verb, typed, field, run } }: {
 	return (
 		<Dialog title={title}>
 			<form ref={form} onSubmit={(event) => void submit(event)}>
-				<div class="effect">{effect}</div>
+				<div class="effect">
+					{effect}
+					{withdrawal && <Remaining result={remaining} />}
+				</div>
 				{field !== undefined && <TextField label={field.label} text={text} />}
 				{typed !== undefined && <TextField label={`Type ${typed} to continue`} text={confirmation} />}
 				{failure.value !== "" && (
@@ -76,7 +84,7 @@ function ConfirmDialog({ action: { title, effect, verb, typed, field, run } }: {
 					<button
 						type="submit"
 						class={destructiveVerbPattern.test(verb) ? "primary danger" : "primary"}
-						disabled={isRunning.value || (typed !== undefined && confirmation.value !== typed)}
+						disabled={isRunning.value || isCounting || (typed !== undefined && confirmation.value !== typed)}
 					>
 						{verb}
 					</button>

@@ -9,7 +9,6 @@ import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { startAndReport } from "./maintenance.ts";
 import { notify } from "./notices.tsx";
-import { Remaining } from "./remaining.tsx";
 
 /** The fields of a node that its actions need. */
 interface Node {
@@ -102,15 +101,12 @@ function askForMaintenance(names: readonly string[]): void {
 	const subject = describeNodes(names);
 	confirmAction({
 		title: `Maintenance for ${subject}`,
-		effect: (
-			<>
-				<p>Takes all instances on {subject} out of service. Their processes keep running.</p>
-				<Remaining
-					services={() => readAllServiceNames(names)}
-					isAffected={({ Node: { Node: node } }) => names.includes(node)}
-				/>
-			</>
-		),
+		effect: <p>Takes all instances on {subject} out of service. Their processes keep running.</p>,
+		withdrawal: {
+			name: subject,
+			services: () => readAllServiceNames(names),
+			isAffected: ({ Node: { Node: node } }) => names.includes(node),
+		},
 		field: { label: "Reason" },
 		typed: names.length > 1 ? subject : undefined,
 		verb: "Start maintenance",

@@ -1,26 +1,40 @@
 import { type Instance, readInstances, runForEach } from "../api/agents.ts";
 import { useRead } from "../api/live.ts";
 import { describeError } from "../api/request.ts";
+import { liveVerdict } from "../api/situation.ts";
+import { countRemainder, type Remainder } from "../remaining.ts";
 import { pluralize } from "../words.ts";
 import { StateIcon } from "./state.tsx";
 
-interface RemainingProps {
+/** The instances that an action takes out of service. */
+export interface Withdrawal {
+	/** The name that the user must type if the action may leave a service without instances. */
+	readonly name: string;
 	/** The names of the services, or a function that reads them. */
 	readonly services: readonly string[] | (() => Promise<readonly string[]>);
-	/** Returns whether an action affects an instance. */
 	readonly isAffected: (instance: Instance) => boolean;
 }
+
+/** It is undefined while counting, and an error message if counting failed. */
+type Count = { readonly counts: readonly Remainder[]; readonly total: number } | string | undefined;
 
 /** Maximum number of services whose instances are counted. Each service takes one request. */
 const countedMax = 200;
 /** Maximum number of services that the dialog lists. */
 const shownMax = 10;
 
-/** Shows how many instances of each service will still work after an action, the most affected service first. */
-export function Remaining({ services, isAffected }: RemainingProps) {
-	// The result is undefined while counting, and an error message if counting failed.
-	const result = useRead(() => countRemaining({ services, isAffected }).catch(describeError), []);
+export function useRemaining(withdrawal: Withdrawal | undefined): Count {
+	return useRead(async () => withdrawal && countRemaining(withdrawal).catch(describeError), []);
+}
 
+/** Returns whether a service loses its last instances, or whether that could not be ruled out. */
+export function mayTakeLast(result: Count): boolean {
+	if (typeof result !== "object") return result !== undefined;
+	return result.total > countedMax || result.counts.some(({ isLast }) => isLast);
+}
+
+/** Shows how many instances of each service will still serve after an action, the most affected service first. */
+export function Remaining({ result }: { readonly result: Count }) {
 	if (result === undefined) return <p class="quiet">Counting the instances…</p>;
 	if (typeof result === "string") return <p>Failed to count the remaining instances: {result}</p>;
 
@@ -42,18 +56,12 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 	);
 }
 
-/**
- * Counts the instances of each service (`all`), and those that would still work after the action (`left`). An instance
- * that is already down does not count as working.
- */
-async function countRemaining({ services, isAffected }: RemainingProps) {
-	const isWorking = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
-	const counts: { service: string; left: number; all: number }[] = [];
+async function countRemaining({ services, isAffected }: Withdrawal): Promise<Count> {
+	const counts: Remainder[] = [];
 	const names = typeof services === "function" ? await services() : services;
 	await runForEach(names.slice(0, countedMax), async (service) => {
 		const instances = await readInstances(service);
-		const left = instances.filter((each) => isWorking(each) && !isAffected(each)).length;
-		counts.push({ service, left, all: instances.length });
+		counts.push(countRemainder(service, instances, liveVerdict.peek().value?.Routes ?? [], isAffected));
 	});
 
 	// Sort by the fraction `left / all`, then by name. Cross-multiplying avoids a division by zero.

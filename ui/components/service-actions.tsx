@@ -18,7 +18,7 @@ import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { startAndReport } from "./maintenance.ts";
 import { notify } from "./notices.tsx";
-import { Remaining } from "./remaining.tsx";
+import type { Withdrawal } from "./remaining.tsx";
 
 const isInMaintenance = ({ Service: { ID: id }, Checks: checks }: Instance) =>
 	checks.some((check) => check.CheckID === `${serviceMaintenancePrefix}${id}`);
@@ -95,12 +95,8 @@ function askForMaintenance(names: readonly string[]): void {
 
 	confirmAction({
 		title: `Maintenance for ${subject}`,
-		effect: (
-			<>
-				<p>Takes all instances out of service. Their processes keep running.</p>
-				<Remaining services={names} isAffected={() => true} />
-			</>
-		),
+		effect: <p>Takes all instances out of service. Their processes keep running.</p>,
+		withdrawal: { name: subject, services: names, isAffected: () => true },
 		field: { label: "Reason" },
 		typed: subject,
 		verb: "Start maintenance",
@@ -188,21 +184,17 @@ export function InstanceActions({
 	);
 }
 
-/** Shows how many instances of the service will still work without this one. */
-function RemainingWithout({ instance }: { readonly instance: Instance }) {
-	return <Remaining services={[instance.Service.Service]} isAffected={(other) => isSameInstance(other, instance)} />;
+function withdrawalOf(instance: Instance): Withdrawal {
+	const { Service: name } = instance.Service;
+	return { name, services: [name], isAffected: (other) => isSameInstance(other, instance) };
 }
 
 function askForInstanceMaintenance(instance: Instance): void {
 	const name = instanceName(instance);
 	confirmAction({
 		title: `Maintenance for ${name}`,
-		effect: (
-			<>
-				<p>Takes {name} out of service. Its process keeps running.</p>
-				<RemainingWithout instance={instance} />
-			</>
-		),
+		effect: <p>Takes {name} out of service. Its process keeps running.</p>,
+		withdrawal: withdrawalOf(instance),
 		field: { label: "Reason" },
 		verb: "Start maintenance",
 		run: (reason) => startAndReport([toTarget(instance)], name, reason),
@@ -217,13 +209,9 @@ function confirmDrain(instance: Instance): void {
 	confirmAction({
 		title: `Drain ${name}`,
 		effect: (
-			<>
-				<p>
-					Sends no new clients to {name}. Load balancers let its open connections finish. It then enters maintenance.
-				</p>
-				<RemainingWithout instance={instance} />
-			</>
+			<p>Sends no new clients to {name}. Load balancers let its open connections finish. It then enters maintenance.</p>
 		),
+		withdrawal: withdrawalOf(instance),
 		field: { label: "Drain timeout", initial: "10s" },
 		verb: "Drain",
 		run: async (time) => {
@@ -247,12 +235,8 @@ function askToDeregister(instance: Instance): void {
 
 	confirmAction({
 		title: `Deregister ${name}`,
-		effect: (
-			<>
-				<p>{effects[agentStatus(instance.Checks)]}</p>
-				<RemainingWithout instance={instance} />
-			</>
-		),
+		effect: <p>{effects[agentStatus(instance.Checks)]}</p>,
+		withdrawal: withdrawalOf(instance),
 		verb: "Deregister",
 		run: async () => {
 			await deregister(node, id);
