@@ -29,12 +29,14 @@ export interface Incident {
 	readonly Ejected: readonly string[];
 	/** The balancer processes that have reported the incident. */
 	readonly Reporters: readonly { readonly Node: string; readonly StartedAt: string }[];
+	/** Set if the route has worked at times since the incident began. */
+	readonly HasBreaks?: true;
 	/** When the problem disappeared. The key is kept for a while in case the problem returns. */
 	readonly EndedAt?: string;
 }
 
 /** The content of the note that is attached to a write of an incident key. */
-export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text"> {
+export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text" | "HasBreaks"> {
 	/**
 	 * Set once the incident is over. `ended` means that the route has recovered, and `removed` that it no longer exists.
 	 */
@@ -75,20 +77,26 @@ export function parseIncidentKey(key: string): Pick<RouteReport, "Address" | "Pr
 	return { Address, ...(Project !== undefined && { Project }) };
 }
 
-/** Formats a note that is also human-readable in the API: `down since TIME, ended at TIME: TEXT`. */
-export function incidentNote({ State, Since, End, Text }: IncidentEvent): string {
-	return `${State} since ${Since}${End === undefined ? "" : `, ${End.Kind} at ${End.Time}`}: ${Text}`;
+/** Formats a note that is also human-readable in the API: `down since TIME, with breaks, ended at TIME: TEXT`. */
+export function incidentNote({ State, Since, HasBreaks, End, Text }: IncidentEvent): string {
+	const breaks = HasBreaks ? ", with breaks" : "";
+	return `${State} since ${Since}${breaks}${End === undefined ? "" : `, ${End.Kind} at ${End.Time}`}: ${Text}`;
 }
 
 /**
  * Parses a note from `incidentNote`. Returns undefined if it has another format, because then another program wrote it.
  */
 export function parseIncidentNote(note: string): IncidentEvent | undefined {
-	const [, state, Since, kind, Time, Text = ""] =
-		/^(down|degraded) since (\S+Z)(?:, (ended|removed) at (\S+Z))?: (.*)$/s.exec(note) ?? [];
+	const [, state, Since, breaks, kind, Time, Text = ""] =
+		/^(down|degraded) since (\S+Z)(, with breaks)?(?:, (ended|removed) at (\S+Z))?: (.*)$/s.exec(note) ?? [];
 	if (!isTime(Since)) return undefined;
 
-	const event = { State: state === "down" ? "down" : "degraded", Since, Text } as const;
+	const event = {
+		State: state === "down" ? "down" : "degraded",
+		Since,
+		Text,
+		...(breaks ? { HasBreaks: true as const } : {}),
+	} as const;
 	if (kind === undefined) return event;
 	return isTime(Time) ? { ...event, End: { Kind: kind === "ended" ? "ended" : "removed", Time } } : undefined;
 }
@@ -105,7 +113,7 @@ export function parseIncident(text: string): Incident | undefined {
 		return undefined;
 	}
 
-	const { State, Since, Cause, Text, Ejected, Reporters, EndedAt } = fields;
+	const { State, Since, Cause, Text, Ejected, Reporters, HasBreaks, EndedAt } = fields;
 	if ((State !== "down" && State !== "degraded") || !isTime(Since) || typeof Text !== "string") return undefined;
 	if (!Array.isArray(Ejected) || !Array.isArray(Reporters)) return undefined;
 
@@ -116,6 +124,7 @@ export function parseIncident(text: string): Incident | undefined {
 		Text,
 		Ejected: Ejected.filter((name) => typeof name === "string"),
 		Reporters: Reporters.filter((each) => typeof each?.Node === "string" && typeof each.StartedAt === "string"),
+		...(HasBreaks === true && { HasBreaks }),
 		...(isTime(EndedAt) && { EndedAt }),
 	};
 }

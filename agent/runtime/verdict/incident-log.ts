@@ -35,6 +35,9 @@ const resetAfterMs = 3_600_000;
  */
 const relapseMs = { down: 60_000, degraded: 300_000 };
 
+/** A balancer may report a success this long after it, so only a later one shows a break in an outage. */
+const servedDelayMs = 10_000;
+
 /** The maximum number of writes per verdict. */
 const writesMax = 50;
 /** The maximum number of ejected instances, and of balancers, that an incident lists. */
@@ -56,6 +59,8 @@ interface RouteHistory {
 	 * longer show one that is.
 	 */
 	differsSinceMs?: number | undefined;
+	/** When the route was last seen degraded. An outage began later, even if its instances were already failing. */
+	degradedMs?: number;
 	/** The time of the last write. */
 	writtenMs: number;
 	/** How often the route's incidents were updated, and how often they were closed. These counts lengthen the delays. */
@@ -88,6 +93,7 @@ export class IncidentLog {
 			const history = this.#loadHistory(key, nowMs);
 			const stored = recorded.get(key);
 			const route = current.get(key);
+			if (route?.State === "degraded") history.degradedMs = nowMs;
 
 			const isOver = stored !== undefined && isIncidentOver(stored, route);
 			const differsFromStored = stored === undefined || (isOver && !mayHideRoutes(verdict));
@@ -175,8 +181,15 @@ function recordProblem(
 ): Omit<IncidentWrite, "key"> | undefined {
 	if (route === undefined || route.IsUnconfirmed) return undefined;
 
-	const observed = buildIncident(route, verdict, history.differsSinceMs ?? nowMs);
+	const observed = buildIncident(route, verdict, history.differsSinceMs ?? nowMs, history.degradedMs);
 	if (stored === undefined) return beginIncident(observed, history, nowMs);
+
+	// A short break can fall between two verdicts.
+	const hasServed = Date.parse(route.ServedAt ?? "") > Date.parse(stored.Since) + servedDelayMs;
+	// Clients that ignore a bad certificate are served throughout.
+	const isOutage = stored.State === "down" && stored.Cause !== "certificate" && stored.EndedAt === undefined;
+	if (hasServed && isOutage && !stored.HasBreaks) return { incident: { ...stored, HasBreaks: true }, note: "" };
+
 	return reviseIncident(stored, observed, history, nowMs);
 }
 
@@ -188,7 +201,7 @@ function mayStillExist(key: string, { Routes = [], Balancers = [] }: Verdict): b
 	);
 }
 
-function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: number): Incident {
+function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: number, degradedMs = 0): Incident {
 	const State = route.State === "down" ? "down" : "degraded";
 	const Ejected = route.Instances.filter((instance) => instance.Ejected).map(shortInstanceName);
 
@@ -199,9 +212,10 @@ function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedM
 
 	const text = hidePasswords(route.Problems.join("; "));
 	const isOnlyEjection = down.length === 0 && !isDetectedFromTraffic(route.Cause);
+	const sinceMs = Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs);
 	return {
 		State,
-		Since: new Date(Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs)).toISOString(),
+		Since: new Date(State === "down" ? Math.max(sinceMs, degradedMs) : sinceMs).toISOString(),
 		Cause: isOnlyEjection ? "ejected" : route.Cause,
 		Text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
 		Ejected: State === "down" ? [] : Ejected.sort().slice(0, namesMax),
@@ -216,8 +230,12 @@ function beginIncident(observed: Incident, history: RouteHistory, nowMs: number)
 
 	const { ended } = history;
 	const continues = ended !== undefined && isRelapse(observed, ended.incident, ended.atMs);
-	const incident = continues ? { ...observed, Since: ended.incident.Since } : observed;
+	const incident = continues ? asRelapse(observed, ended.incident) : observed;
 	return { incident, note: incidentNote(incident) };
+}
+
+function asRelapse(observed: Incident, { Since }: Incident): Incident {
+	return { ...observed, Since, HasBreaks: true };
 }
 
 /** Returns whether an incident is a recurrence of one that ended shortly before. */
@@ -240,7 +258,7 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 	if (stored.EndedAt !== undefined) {
 		const endedMs = Date.parse(stored.EndedAt);
 		if (!isRelapse(observed, stored, endedMs)) return closeIncident(stored, history, "ended", endedMs);
-		return { incident: { ...observed, Since: stored.Since }, note: "" };
+		return { incident: asRelapse(observed, stored), note: "" };
 	}
 
 	if (observed.State !== stored.State) return { incident: observed, note: incidentNote(observed) };
@@ -253,7 +271,7 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 	history.updates++;
 	if (!hasNewCause) return { incident: { ...stored, Reporters: observed.Reporters }, note: "" };
 
-	const incident = { ...observed, Since: stored.Since };
+	const incident = { ...observed, Since: stored.Since, ...(stored.HasBreaks && { HasBreaks: stored.HasBreaks }) };
 	return { incident, note: incidentNote(incident) };
 }
 

@@ -74,8 +74,8 @@ function leader() {
 }
 
 function brief(note: string): string {
-	const { State, Since = "", End, Text } = parseIncidentNote(note) ?? {};
-	return `${State} ${secondsOf(Since)}${End ? ` ${End.Kind} ${secondsOf(End.Time)}` : ""}: ${Text}`;
+	const { State, Since = "", HasBreaks, End, Text } = parseIncidentNote(note) ?? {};
+	return `${State} ${secondsOf(Since)}${HasBreaks ? " with breaks" : ""}${End ? ` ${End.Kind} ${secondsOf(End.Time)}` : ""}: ${Text}`;
 }
 
 describe("the record of incidents", () => {
@@ -100,10 +100,30 @@ describe("the record of incidents", () => {
 		const { run, problems } = leader();
 		run(15, [balancer("m1", ejected)]);
 		run(45, [balancer("m1", ok)]);
-		expect(run(30, [balancer("m1", { ...ejected, Since: at(60) })])).toEqual(["degraded 0: shop-2@m1: ejected"]);
+		expect(run(30, [balancer("m1", { ...ejected, Since: at(60) })])).toEqual([
+			"degraded 0 with breaks: shop-2@m1: ejected",
+		]);
 		expect(problems()).toEqual(["route-degraded 0: shop-2@m1: ejected"]);
 
 		expect(run(30, [balancer("m1", failing)])).toEqual(["down 90: GET / returns 500"]);
+	});
+
+	it("does not count the time of an ejection as part of the outage that follows", () => {
+		const { run } = leader();
+		run(45, [balancer("m1", { ...ejected, Since: at(0) })]);
+		expect(run(10, [balancer("m1", { ...failing, Since: at(0) })])).toEqual(["down 40: GET / returns 500"]);
+		expect(run(30, [balancer("m1", ok)])).toEqual(["down 40 ended 55: GET / returns 500"]);
+	});
+
+	it.each([
+		["a verdict has shown", ok, failing],
+		["only a served request shows", failing, { ...failing, ServedAt: at(22) }],
+	])("says that an outage had a break that %s", (_, during, after) => {
+		const { run } = leader();
+		run(20, [balancer("m1", failing)]);
+		run(5, [balancer("m1", during)]);
+		run(10, [balancer("m1", after)]);
+		expect(run(30, [balancer("m1", ok)])).toEqual(["down 0 with breaks ended 35: GET / returns 500"]);
 	});
 
 	it("stays small for a route that flaps, and for very many failing routes", () => {

@@ -30,11 +30,12 @@ function incidentState({ State, End }: IncidentChange) {
 	return State === "down" ? "critical" : "warning";
 }
 
-function describeIncident({ State, Since, End }: IncidentChange): string {
-	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"} since ${formatTime(Since)}`;
+function describeIncident({ State, Since, HasBreaks, End }: IncidentChange): string {
+	const breaks = HasBreaks ? " on and off" : "";
+	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"}${breaks} since ${formatTime(Since)}`;
 
 	const duration = describeDuration(Date.parse(End.Time) - Date.parse(Since));
-	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${formatTime(End.Time)}, was ${State} for ${duration}`;
+	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${formatTime(End.Time)}, was ${State}${breaks} for ${duration}`;
 }
 
 export function IncidentRoute({ incident }: { readonly incident: IncidentChange }) {
