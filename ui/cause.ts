@@ -3,6 +3,14 @@ import { cannotConnectText } from "../lib/api/matched-texts.ts";
 /** Matches a connection error of a check or a balancer, such as `dial tcp 10.0.0.1:80: connect: connection refused`. */
 const connectionErrorPattern = new RegExp(`(?:^dial \\w+|${cannotConnectText}) (\\S+): (?:connect: )?(.+)`);
 
+/** Matches Consul's notes for a maintenance without a reason, which disco's agent also writes. */
+const defaultNotesPattern =
+	/Maintenance mode is enabled for this \w+, but no reason was provided\. This is a default message\./;
+
+export function withShortDefaultReason(text: string): string {
+	return text.replace(defaultNotesPattern, "no reason given");
+}
+
 /** The reason for a failure, split so that the most important part comes first and survives truncation. */
 export interface Cause {
 	/** The HTTP status code, or an empty string. */

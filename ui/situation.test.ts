@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { BriefServiceSummary, MergedRoute } from "../lib/api/index.ts";
-import { buildRouteStates, buildServiceStates } from "./situation.ts";
+import { buildRouteStates, buildServiceStates, stateInTotals } from "./situation.ts";
 
 const summary = (Name: string, InstancesPassing: number, InstancesCritical = 0) =>
 	({
@@ -20,6 +20,11 @@ it("keeps the services of a lost server, and leaves out the servers' own", () =>
 		["web", "passing", ""],
 		["cron", "critical", "Lost with fra-3, which ran all its instances"],
 	]);
+});
+
+it("counts a service as in maintenance only if all its instances are", () => {
+	const summaries = [1, 0].map((up) => ({ ...summary(`s${up}`, up), InstancesMaintenance: 1, InstanceCount: up + 1 }));
+	expect(buildServiceStates(summaries, []).map(stateInTotals)).toEqual(["passing", "maintenance"]);
 });
 
 it("takes the reason of a route from its service only if the balancer blames a check", () => {

@@ -201,6 +201,11 @@ export function stateOfProblem({ Code, Severity }: Problem): State {
 	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
 }
 
+/** Returns a service's state for the totals. One that still serves is not in maintenance, even if some instances are. */
+export function stateInTotals({ state, summary }: ServiceState): State {
+	return state === "maintenance" && summary?.InstancesMaintenance !== summary?.InstanceCount ? "passing" : state;
+}
+
 export function countInState(rows: readonly { readonly state: State }[], targetState: State): number {
 	return rows.reduce((sum, { state }) => sum + Number(state === targetState), 0);
 }

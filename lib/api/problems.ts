@@ -87,6 +87,8 @@ export interface Problem {
 	readonly Reason?: string;
 	/** For services and routes: how many instances receive requests, and how many there are in total. */
 	readonly Instances?: ReadyCount;
+	/** For a crashed container: the services that it provides when it is running. */
+	readonly Services?: readonly string[];
 	/** For routes: set if visitors give up waiting. */
 	readonly IsHanging?: true;
 	/**

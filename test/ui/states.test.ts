@@ -76,10 +76,35 @@ it("shows an ejected instance on every page, and links to the balancer's port", 
 	await expectAccessible(page);
 	await savePicture(page, "ejected");
 
+	await page.getByRole("button", { name: "Details of api-1@n1" }).click();
+	await page.getByRole("button", { name: "Drain api-1@n1" }).click();
+	await page.getByText("No instances of api remain for its clients.").waitFor();
+	await page.getByLabel("Type api to continue").waitFor();
+
 	await ui.open("dc1/services");
 	await row(page, /api 1 of 2 ejected/).waitFor();
 	await ui.open("dc1/nodes/n1");
 	await row(page, /Ejected api-2/).waitFor();
+	await ui.leave();
+});
+
+it("does not show a service as healthy while one of its containers keeps crashing", async () => {
+	await register("jobs", "jobs-1");
+	const Instances = [{ Service: "jobs", ID: "jobs-2" }];
+	const crash = {
+		Code: "crash-loop",
+		Text: "container jobs-2 keeps crashing",
+		Container: "jobs-2",
+		Instances,
+	} as const;
+	await announce({ Name: "disco-registrator", Problems: [crash] });
+
+	const page = await ui.open("dc1/services?status=problem");
+	await row(page, /jobs Crash loop container jobs-2 keeps crashing/).waitFor();
+	await page.getByRole("link", { name: "jobs", exact: true }).click();
+	await page.getByText("Crash loop: container jobs-2 keeps crashing").waitFor();
+	expect(await page.getByRole("main").innerText()).not.toContain("1 of 1 healthy");
+	await savePicture(page, "crash loop");
 	await ui.leave();
 });
 

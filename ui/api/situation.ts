@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../lib/api/index.ts";
 import { type CheckFacts, listEjections, stateOfInstance } from "../../lib/api/instance-state.ts";
 import type { State } from "../health.ts";
+import { findFaults, withFaults } from "../service-faults.ts";
 import { buildRouteStates, buildServiceStates, findLostServers } from "../situation.ts";
 import { usePolled } from "./consumers.ts";
 import { useHeartbeat } from "./heartbeat.ts";
@@ -31,11 +32,19 @@ export const problems = computed(() => verdict.value?.Problems ?? []);
 
 export const lostServers = computed(() => findLostServers(liveServers.value.value));
 const ejections = computed(() => listEjections(liveVerdict.value.value?.Routes ?? []));
-export const services = computed(() =>
+const checkedServices = computed(() =>
 	buildServiceStates(liveServices.value.value ?? [], lostServers.value, ejections.value),
 );
+/** The faults of each service, by its name. */
+export const faults = computed(() => {
+	const { Routes = [], Problems = [] } = liveVerdict.value.value ?? {};
+	return Map.groupBy(findFaults(Routes, Problems), ({ service }) => service);
+});
+export const services = computed(() =>
+	checkedServices.value.map((each) => withFaults(each, faults.value.get(each.name))),
+);
 export const balancers = computed(() => liveVerdict.value.value?.Balancers ?? []);
-export const routes = computed(() => buildRouteStates(liveVerdict.value.value?.Routes ?? [], services.value));
+export const routes = computed(() => buildRouteStates(liveVerdict.value.value?.Routes ?? [], checkedServices.value));
 
 /** Says why a balancer has ejected an instance, or returns undefined if none has. */
 export function ejectionOf(node: string, id: string): string | undefined {

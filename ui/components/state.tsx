@@ -1,5 +1,5 @@
 import { staleness } from "../api/live.ts";
-import { parseCause } from "../cause.ts";
+import { parseCause, withShortDefaultReason } from "../cause.ts";
 import type { State } from "../health.ts";
 import { withDrainTime } from "./time.tsx";
 
@@ -70,7 +70,7 @@ export function StateText({ state, text = stateLabels[state] }: StateProps) {
 /** Shows why something is failing, with the cause first. The tooltip shows the original text. */
 export function Reason({ state, text = "" }: StateProps) {
 	if (text === "") return null;
-	const { code, lead, rest } = parseCause(withDrainTime(text));
+	const { code, lead, rest } = parseCause(withShortDefaultReason(withDrainTime(text)));
 	return (
 		<span class="why" title={text}>
 			{code !== "" && <code class={`code ${state}`}>{code}</code>} <b>{lead}</b> {rest}

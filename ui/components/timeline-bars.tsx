@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 import type { Timeline, TimelineEntry } from "../../lib/api/index.ts";
 import { interruption, staleness } from "../api/live.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
+import { withShortDefaultReason } from "../cause.ts";
 import { type State, stateOfCheck } from "../health.ts";
 import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
 import { capitalize } from "../words.ts";
@@ -167,6 +168,14 @@ export function CurrentState({ state, checks, spans, ejection = "" }: CurrentSta
 	const previous = spans.at(-1)?.state === shown ? spans.findLast((span) => span.state !== shown) : undefined;
 	const duration = previous === undefined ? "" : ` for ${formatAge(previous.toMs)}`;
 
+	if (state === "maintenance") {
+		return (
+			<span class="why">
+				In maintenance{duration}: <Reason state={state} text={worstReason(checks)} />
+			</span>
+		);
+	}
+
 	if (isProblem(state)) {
 		return (
 			<span class="why">
@@ -211,7 +220,7 @@ function timeRange({ readAtMs }: History): Range {
 
 function describeSpan({ fromMs, toMs, state, reason }: Span, nowMs: number): string {
 	const end = toMs === nowMs && interruption.value === undefined ? "now" : formatTime(toMs);
-	const cause = reason === "" ? "" : `: ${withDrainTime(reason)}`;
+	const cause = reason === "" ? "" : `: ${withShortDefaultReason(withDrainTime(reason))}`;
 	return `${spanLabels[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${cause}`;
 }
 

@@ -150,10 +150,13 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 
 /**
  * Combines the agent's matches with those that the page knows. Exact matches come first, because Enter opens the first.
+ * disco's own keys come last.
  */
 function allMatches(text: string, found: readonly Match[], actions: readonly PageAction[]): readonly Match[] {
 	const isExact = (match: Match) => Number(match.text.toLowerCase() === text.toLowerCase());
-	return [...found, ...findRoutes(text), ...findLocalMatches(text, actions)].sort((a, b) => isExact(b) - isExact(a));
+	const isInternal = (match: Match) => Number(match.kind === "Key" && match.text.startsWith("disco/"));
+	const all = [...found, ...findRoutes(text), ...findLocalMatches(text, actions)];
+	return all.sort((a, b) => isExact(b) - isExact(a) || isInternal(a) - isInternal(b));
 }
 
 /** Returns the routes whose addresses contain the text, which may be pasted from a browser's address bar. */

@@ -12,6 +12,9 @@ type ProblemKind = readonly [codes: readonly ProblemCode[] | Problem["Severity"]
 /** The kind of a degraded route whose visitors give up waiting. It has no code of its own. */
 const hangKind: ProblemKind = [[], "a site hangs", "sites hang"];
 
+/** The kind of a service whose instances are all in maintenance. It has no code of its own. */
+const fullMaintenanceKind: ProblemKind = [[], "a service is in maintenance", "services are in maintenance"];
+
 /** Ordered from worst to least severe. */
 const kinds: readonly ProblemKind[] = [
 	[noAgentCodes, "the agent cannot be queried"],
@@ -39,12 +42,19 @@ const kinds: readonly ProblemKind[] = [
 	[["starting"], "something is still starting"],
 	[unknownCodes, "some health information is missing"],
 	["warning", "there is a warning", "warnings need attention"],
-	[["service-maintenance"], "a service is in maintenance", "services are in maintenance"],
+	fullMaintenanceKind,
+	[["service-maintenance"], "a service has instances in maintenance", "services have instances in maintenance"],
 ];
 
 function findKind(code: ProblemCode, severity: Problem["Severity"]): ProblemKind | undefined {
 	const byCode = kinds.find(([codes]) => typeof codes !== "string" && codes.includes(code));
 	return byCode ?? kinds.find(([codes]) => codes === severity);
+}
+
+function kindOfProblem({ Code, Severity, IsHanging, Instances }: Problem): ProblemKind | undefined {
+	if (Code === "route-degraded" && IsHanging) return hangKind;
+	if (Code === "service-maintenance" && Instances?.Ready === 0) return fullMaintenanceKind;
+	return findKind(Code, Severity);
 }
 
 /** The clauses that name the lost machines, and the sites that went down with them. */
@@ -70,8 +80,7 @@ export function buildHeadline(problems: readonly Problem[], { leftOut, isAllChec
 
 	const counts = new Map<ProblemKind | undefined, number>();
 	const addToCount = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
-	for (const { Code, Severity, IsHanging } of selectShownProblems(problems))
-		addToCount(IsHanging && Code === "route-degraded" ? hangKind : findKind(Code, Severity), 1);
+	for (const problem of selectShownProblems(problems)) addToCount(kindOfProblem(problem), 1);
 	for (const [code, leftOutCount] of Object.entries(leftOut))
 		addToCount(findKind(code as ProblemCode, "warning"), leftOutCount);
 

@@ -10,8 +10,9 @@ const statusLabels: Readonly<Record<string, string>> = { passing: "Healthy", war
 
 const statusLabel = (status: TimelineEntry["After"]) => statusLabels[status ?? ""] ?? status;
 
+/** A removal with an author is a deregistration, such as by the node's own agent when it returns. */
 const isCausedByLostServer = (entry: TimelineEntry) =>
-	isLoss(entry) || lostServers.value.some((server) => isCausedByLoss(server, entry));
+	!entry.Author && (isLoss(entry) || lostServers.value.some((server) => isCausedByLoss(server, entry)));
 
 /** An instance that uses its node's address is recorded with only a port, such as `:80`. */
 const formatLocation = (text: TimelineEntry["After"]) => text?.replace(/^:(?=\d)/, "port ");

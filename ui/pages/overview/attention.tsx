@@ -1,7 +1,9 @@
 import { useSignal } from "@preact/signals";
+import { isCrashCode } from "../../../lib/api/consumers.ts";
 import type { Problem } from "../../../lib/api/index.ts";
 import { selectShownProblems } from "../../../lib/api/verdict/shown-problems.ts";
 import { problems, services, verdict } from "../../api/situation.ts";
+import { withShortDefaultReason } from "../../cause.ts";
 import { Section } from "../../components/page.tsx";
 import { Reason, StateText } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
@@ -52,11 +54,11 @@ export function Attention() {
 					{
 						label: "Name",
 						width: "25%",
-						cell: ({ state, problem: { Subject } }) => (
+						cell: ({ state, problem: { Code, Subject } }) => (
 							<Name
 								text={Subject.Name || "No address"}
 								state={state}
-								kind={Subject.Kind}
+								kind={isCrashCode(Code) ? "container" : Subject.Kind}
 								href={linkToSubject(Subject)}
 							/>
 						),
@@ -75,7 +77,7 @@ export function Attention() {
 								<Reason state={state} text={reason} />
 							) : (
 								<span class="why" title={Text}>
-									{capitalize(Text)}
+									{withShortDefaultReason(Text)}
 								</span>
 							),
 					},
@@ -130,7 +132,7 @@ function Details({ problem: { Code, Text, Advice } }: { readonly problem: Proble
 	return (
 		<div class="check">
 			<p>
-				<code>{Code}</code> {capitalize(withDrainTime(Text))}
+				<code>{Code}</code> {withShortDefaultReason(withDrainTime(Text))}
 			</p>
 			{Advice && <pre>{Advice}</pre>}
 		</div>

@@ -4,7 +4,7 @@ import { StateIcon } from "../../components/state.tsx";
 import { formatTime } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
-import { countInState } from "../../situation.ts";
+import { countInState, stateInTotals } from "../../situation.ts";
 import { pluralize } from "../../words.ts";
 import { formatErrorRate, formatRate } from "../routes/traffic.ts";
 
@@ -13,11 +13,14 @@ type States = readonly { readonly state: State }[];
 /** Shows the headline figures. Routes and traffic appear only if a balancer reports them. */
 export function Totals({ nodes }: { readonly nodes: States }) {
 	const instances = services.value.reduce((sum, { summary }) => sum + (summary?.InstanceCount ?? 0), 0);
+	const paused = services.value.reduce((sum, { summary }) => sum + (summary?.InstancesMaintenance ?? 0), 0);
+	const serviceStates = services.value.map((service) => ({ state: stateInTotals(service) }));
+	const serviceNote = paused > 0 ? `${pluralize(paused, "instance")} in maintenance` : pluralize(instances, "instance");
 	const hasBalancers = balancers.value.length > 0;
 
 	return (
 		<div class="box totals">
-			<Total label="Services" rows={services.value} note={pluralize(instances, "instance")} />
+			<Total label="Services" rows={serviceStates} note={serviceNote} />
 			{hasBalancers && (
 				<Total label="Routes" rows={routes.value} note={pluralize(balancers.value.length, "balancer")} />
 			)}

@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import { type BriefEntry, useInstances } from "../../api/catalog.ts";
-import { instanceState, lostServers, routes, sumTraffic } from "../../api/situation.ts";
+import { faults, instanceState, lostServers, routes, sumTraffic } from "../../api/situation.ts";
 import { CopyButton, copy } from "../../components/copy.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -11,6 +11,7 @@ import { formatTime } from "../../components/time.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
 import { countStates, describeCounts, stateOfCounts } from "../../health.ts";
 import { currentPage, linkTo } from "../../router.ts";
+import { withFaults } from "../../service-faults.ts";
 import { settings } from "../../settings.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { RouteLink } from "../routes/route-link.tsx";
@@ -23,6 +24,9 @@ interface ServicePageProps {
 	/** The key of an instance that starts expanded, or an empty string. */
 	readonly instance: string;
 }
+
+/** Maximum number of faults shown above the instances. */
+const faultsMax = 5;
 
 /** Shows a service's instances, why they are unhealthy, and who uses the service. */
 export function ServicePage({ name, instance }: ServicePageProps) {
@@ -40,12 +44,14 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 	const counts = countStates(
 		instances.map(({ Node, Service, Checks }) => instanceState(Node.Node, Service.ID, Checks, /* isStale */ false)),
 	);
+	const ownFaults = faults.value.get(name) ?? [];
+	const { state, health } = withFaults(
+		{ state: stateOfCounts(counts, hasLostInstances), health: describeCounts(counts) },
+		ownFaults,
+	);
 	const badge =
 		instances.length > 0 ? (
-			<Badge
-				state={stateOfCounts(counts, hasLostInstances)}
-				text={`${describeCounts(counts)}${hasLostInstances ? ", others lost" : ""}`}
-			/>
+			<Badge state={state} text={`${health}${hasLostInstances ? ", others lost" : ""}`} />
 		) : (
 			hasLostInstances && live.value !== undefined && <Badge state="critical" text="No instance" />
 		);
@@ -59,6 +65,11 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 				{instances.length > 0 && <CopyAddresses instances={instances} />}
 				{instances.length > 0 && <ServiceActions name={name} instances={instances} />}
 			</Title>
+			{ownFaults.slice(0, faultsMax).map((fault, at) => (
+				<p key={at} class={`notice ${fault.state}`}>
+					{fault.health}: {fault.reason}
+				</p>
+			))}
 			<Loaded live={live}>
 				{() =>
 					isEmpty ? (
