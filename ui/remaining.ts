@@ -12,7 +12,7 @@ export interface Remainder {
 	readonly isLast: boolean;
 }
 
-/** Counts the instances that will still serve. They pass their checks, and no balancer reports that they do not serve. */
+/** Counts the instances that will still serve. They pass their checks, and no balancer reports otherwise. */
 export function countRemainder(
 	service: string,
 	instances: readonly Instance[],

@@ -13,8 +13,8 @@ export interface Fault {
 }
 
 /**
- * Finds the routes whose instances fail, and the crashed containers, worst first. Other problems of a route, such as its
- * certificate, are not the fault of its service.
+ * Finds the routes whose instances fail, and the crashed containers, worst first. Other problems of a route, such as
+ * its certificate, are not the fault of its service.
  */
 export function findFaults(routes: readonly RouteReport[], problems: readonly Problem[]): readonly Fault[] {
 	const ofRoutes = routes

@@ -201,7 +201,7 @@ export function stateOfProblem({ Code, Severity }: Problem): State {
 	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
 }
 
-/** Returns a service's state for the totals. One that still serves is not in maintenance, even if some instances are. */
+/** Returns a service's state for the totals. It is in maintenance only if all its instances are. */
 export function stateInTotals({ state, summary }: ServiceState): State {
 	return state === "maintenance" && summary?.InstancesMaintenance !== summary?.InstanceCount ? "passing" : state;
 }
