@@ -57,3 +57,7 @@ test("a caller that overwrites its buffer does not change the keys", () => {
 	withBuffer("use");
 	expect(keyring.keys).toEqual([second, first]);
 });
+
+test("a key that is installed twice is kept once", () => {
+	expect(new Keyring(first, [second, first, second]).keys).toEqual([first, second]);
+});
