@@ -84,3 +84,8 @@ test("keeps the other endpoints, and the result of an unknown query", async () =
 	const { query } = withOwnContainers(unknown, { machine, alwaysConnect: false });
 	expect(await query?.execute("web", {} as never, {} as never)).toEqual({ value: undefined });
 });
+
+test("a published instance stays unchanged next to an unpublished container", async () => {
+	const { value } = await wrap(instances).health.service("web", {} as never);
+	expect(value[3]).toBe(instances[3]);
+});
