@@ -12,6 +12,7 @@ const good = ca.issue(names);
 
 test.each<[string, TestPair]>([
 	["chain is missing", { ...good, cert: "" }],
+	["chain is missing or damaged", { ...good, cert: good.key }],
 	["private key is missing", { ...good, key: "" }],
 	["key", { ...good, key: ca.key }],
 	["staging CA", testCa("(STAGING) CA").issue(names)],
