@@ -26,7 +26,11 @@ async function announce(fields: Partial<Announcement>): Promise<void> {
 	const send = () => client.consumers.announce({ ...tool, Ready: true, Summary: "", Files: [], ...fields });
 	await send();
 	const timer = setInterval(() => void send(), 10_000);
-	onTestFinished(() => clearInterval(timer));
+	onTestFinished(async () => {
+		clearInterval(timer);
+		// An announcement is valid for 30 seconds, during which the next test would see its problems.
+		await client.consumers.announce({ ...tool, Ready: true, Summary: "", Files: [], ...fields, Problems: [] });
+	});
 }
 
 function announceRoute(
