@@ -62,7 +62,7 @@ describe("disco-all", () => {
 		expect(readFileSync(`/proc/${master}/environ`, "utf8")).not.toContain("MALLOC_ARENA_MAX");
 	});
 
-	it.each(["the built-in template", "a mounted template of 0.3.0"])(
+	it.each(["the built-in template", "a mounted template"])(
 		"disco-haproxy obeys its variables with %s",
 		async (which) => {
 			const variables = [
@@ -75,7 +75,9 @@ describe("disco-all", () => {
 
 			if (which.includes("mounted")) {
 				const path = join(temporaryDir(), "haproxy.ctmpl");
-				writeFileSync(path, await succeed("git", ["show", "a5270d74:examples/demo/haproxy/haproxy.ctmpl"]));
+				const template = await succeed("git", ["show", "a5270d74:examples/demo/haproxy/haproxy.ctmpl"]);
+				// This is the step that the upgrade guide gives for such a template.
+				writeFileSync(path, template.replaceAll("api_backend", "api"));
 				options.push(`--volume=${path}:/etc/disco/haproxy.ctmpl:ro`);
 			}
 
