@@ -3,7 +3,7 @@ import type { KvPair, ServiceEntry } from "../lib/api/index.ts";
 import type { Clock, Random } from "../lib/env/index.ts";
 import type { DiscoError } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { createDenialTracker } from "../lib/tools/denial-tracker.ts";
+import { createDenialTracker, denialReason } from "../lib/tools/denial-tracker.ts";
 import type { Config } from "./config.ts";
 import { DeletionWitness, hasNoKeys } from "./empty-sources.ts";
 import type { Pair, SourceResponse } from "./environment.ts";
@@ -69,7 +69,7 @@ export function watchSources(options: {
 					if (config.once) return "stop";
 				}
 
-				const isDenied = error.code === "READ_DENIED";
+				const isDenied = denialReason(error) !== undefined;
 				// The cache and the defaults stand in for an agent that is not responding. They must not hide a missing
 				// permission.
 				if (!isDenied) options.onTransientError();

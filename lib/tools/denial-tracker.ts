@@ -40,7 +40,7 @@ export function createDenialTracker(): DenialTracker {
  * Returns the agent's message from a 403 response, or the message of a `READ_DENIED` error, which means that ACLs
  * filtered all entries out of a response. Returns undefined for other errors.
  */
-function denialReason(error: Error): string | undefined {
+export function denialReason(error: Error): string | undefined {
 	if (errorCode(error) === "READ_DENIED") return error.message;
 	if (errorCode(error) !== "HTTP_STATUS" || !("status" in error) || error.status !== 403) return undefined;
 	return "body" in error ? String(error.body) : error.message;

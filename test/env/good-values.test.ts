@@ -1,7 +1,8 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
@@ -197,4 +198,22 @@ test("without the agent, defaults fill a new file but do not replace the values 
 	await once(...words);
 	expect(await once(...noAgent, ...words)).toMatchObject({ stdout: "good\n" });
 	expect(read("app.env")).toBe("A=good\n");
+});
+
+test("neither the cache nor the defaults hide that the agent refuses the token", async () => {
+	const [cached, withDefault] = [
+		["-prefix", "app", "-cache", "cache", "printenv", "A"],
+		["-prefix", "app", "-default", "A=default", "printenv", "A"],
+	];
+	await once(...cached);
+
+	const refusing = createServer((_, response) => response.writeHead(403).end("ACL not found"));
+	onTestFinished(() => void refusing.close());
+	await new Promise<void>((resolve) => refusing.listen(8500, `${network}.8`, resolve));
+
+	for (const words of [cached, withDefault]) {
+		const result = await once("-consul-addr", `${network}.8:8500`, ...words);
+		expect(result).toMatchObject({ exitCode: 14, stdout: "", stderr: expect.stringContaining("ACL not found") });
+	}
+	expect(await once(...noAgent, ...cached)).toMatchObject({ stdout: "good\n" });
 });
