@@ -42,7 +42,8 @@ async function runReplacement({
 	};
 	const ended = replaceGossipKey(client as unknown as Client).catch((error: unknown) => error);
 
-	await vi.runAllTimersAsync();
+	// Running all timers would never end if another file of this worker has left a repeating one.
+	await vi.advanceTimersByTimeAsync(60_000);
 	return { result: await ended, keys: [...keys], exposed: sent.filter((key) => !key.startsWith("reference")) };
 }
 
