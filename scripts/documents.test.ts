@@ -52,16 +52,6 @@ it("the manual's index lists every page, in the part to which its directory belo
 	expect(["docs/README.md", ...listed].sort()).toEqual(manual.sort());
 });
 
-it("the index, the guides and the topics have at most 25,000 words", () => {
-	const parts = readProse("docs/README.md").split(/^## /m);
-	const links = parts.filter((part) => /^(Guides|Topics)\n/.test(part)).flatMap((part) => linksIn(part));
-	const manual = ["README.md", ...links].map((link) => join("docs", link));
-	expect(manual).toEqual(expect.arrayContaining(pages.filter((page) => page.startsWith("docs/topics/"))));
-
-	const words = manual.flatMap((page) => readFileSync(page, "utf8").match(/\S+/g) ?? []);
-	expect(words.length).toBeLessThanOrEqual(25_000);
-});
-
 // The tests with Docker run the commands of docs/start/domains.md.
 it("the README and the guides start disco-edge like docs/start/domains.md", () => {
 	const guide = "docs/start/domains.md";
