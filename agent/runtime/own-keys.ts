@@ -1,14 +1,7 @@
-import type { ReadOptions, Result } from "../endpoints/index.ts";
 import { anonymousToken } from "../security/policy/index.ts";
-import type { KvRecord } from "../state/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
-
-/**
- * Lists the KV entries under a prefix in which disco records its own state. It uses the agent's permissions rather than
- * a caller's, and works without a leader.
- */
-export type OwnKeysReader = (prefix: string, signal: ReadOptions["signal"]) => Promise<Result<readonly KvRecord[]>>;
+import type { OwnKeysReader } from "./verdict/index.ts";
 
 /**
  * Creates the reader. A server reads its state directly, without a token. A client agent with ACLs enabled needs a

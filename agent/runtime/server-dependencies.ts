@@ -11,11 +11,10 @@ import type { UseLog } from "../security/policy/index.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
 import type { Capacity } from "./capacity/index.ts";
-import type { Cluster } from "./cluster/index.ts";
+import type { Cluster, StateEngine } from "./cluster/index.ts";
 import type { AgentMetricName } from "./metrics/index.ts";
 import type { LanPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
-import type { StateEngine } from "./state-engine.ts";
 
 /** Everything that a server needs from the rest of the agent. */
 export interface ServerDependencies {

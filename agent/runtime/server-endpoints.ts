@@ -45,9 +45,7 @@ import { type AclSettings, aclEndpoints } from "../security/authorization/index.
 import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../security/enrollment/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
-
-/** Receives the time that each write took to become durable and be applied. */
-export type WriteTimer = (kind: Command["kind"], elapsedMs: number) => void;
+import type { WriteTimer } from "./metrics/index.ts";
 
 interface ServerEndpointsOptions {
 	readonly store: StateStore;

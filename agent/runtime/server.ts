@@ -15,7 +15,14 @@ import { openAccess, type ReplaceableAccess } from "./access.ts";
 import { waitForAclIndex } from "./acl-settings.ts";
 import { guardMemory, watchCapacity } from "./capacity/index.ts";
 import { waitAtMost } from "./closers.ts";
-import { aliveServers, type Cluster, type CommonClock, createCommonClock, openCluster } from "./cluster/index.ts";
+import {
+	aliveServers,
+	type Cluster,
+	type CommonClock,
+	createCommonClock,
+	openCluster,
+	type StateEngine,
+} from "./cluster/index.ts";
 import { addManagementToken, followCa, followRemovals, initializeClusterState } from "./credentials/index.ts";
 import { handLeadershipToSigner } from "./credentials/stages/hand-leadership-to-signer.ts";
 import { openDatacenters } from "./datacenters.ts";
@@ -30,7 +37,7 @@ import { registerServerGauges, traceChanges } from "./metrics/index.ts";
 import type { LanPool } from "./pool/index.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { openServerPort } from "./server-port.ts";
-import { openEngine, type StateEngine } from "./state-engine.ts";
+import { openEngine } from "./state-engine.ts";
 
 /**
  * A follower that forwards the creation of a token waits until the token has been replicated back, so that the caller

@@ -6,26 +6,13 @@ import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeDisk, nodeRandom, sha256 } from "../../lib/node/index.ts";
 import { readMemoryLimits } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import type { Leadership } from "../endpoints/index.ts";
-import { type CommandResult, createStateMachine } from "../fsm/index.ts";
-import { MemoryLog, type Peer, type ReplicatedLog } from "../raft/index.ts";
+import { createStateMachine } from "../fsm/index.ts";
+import { MemoryLog, type Peer } from "../raft/index.ts";
 import { StateStore } from "../state/index.ts";
 import { logBudgetBytes } from "./capacity/budget.ts";
 import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
-import { createEtcdEngine, createRaftEngine, type EtcdEngine, type RaftEngine } from "./cluster/index.ts";
+import { createEtcdEngine, createRaftEngine, type StateEngine } from "./cluster/index.ts";
 import { readKnownLog } from "./known-etcd-log.ts";
-
-/** A server's state, together with the log through which all changes to it are applied. */
-export interface StateEngine {
-	readonly store: StateStore;
-	readonly log: ReplicatedLog<CommandResult>;
-	/** Absent if the state is only in memory. This server is then always the leader. */
-	readonly leadership?: Leadership;
-	/** Present if the servers replicate the log themselves. */
-	readonly raft?: RaftEngine;
-	/** Present if the log is in etcd. */
-	readonly etcd?: EtcdEngine;
-}
 
 /** Schedules the next group of blocking queries to wake, after pending I/O has been handled. */
 const wakeSlices = (slice: () => void) => void setImmediate(slice);

@@ -1,5 +1,5 @@
 import type { Problem } from "../api/index.ts";
-import { describeDuration } from "../api/verdict/duration.ts";
+import { describeDuration } from "../duration.ts";
 import { oneLine } from "../text/index.ts";
 import type { Receiver } from "./receivers.ts";
 

@@ -27,7 +27,7 @@ import type {
 	TemplateLayer,
 	WaitLayer,
 } from "./layer.ts";
-import { routesBlock } from "./routes.ts";
+import { routesBlock } from "./routes-block.ts";
 import { block, type Rows, to, toFields, toLayer } from "./rows.ts";
 import { parseWait } from "./values.ts";
 

@@ -1,13 +1,11 @@
 import { join, resolve } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
-import { field } from "../../lib/hcl/index.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import { type FlagSpec, type ParsedFlags, parseBool } from "../../lib/options/flags.ts";
 import { namedNetworks, parseNetwork } from "../../lib/routes/index.ts";
 import { allCiphers, knownCiphers, resolveCipherName } from "../../lib/tls/index.ts";
 import { acmeConfig } from "./acme.ts";
 import { dnsRecordsConfig } from "./dns-records.ts";
-import { block, to } from "./rows.ts";
 
 /**
  * The data directory contains sockets, and a socket path can be at most 107 bytes long. This limit leaves room for the
@@ -93,17 +91,6 @@ export type RoutesLayer = ParsedFlags<typeof routeSettings>["values"] & { readon
  * (docs/reference/balancer.md).
  */
 export type RoutesConfig = Readonly<ReturnType<typeof routesConfig>>;
-
-const fieldByKind = { string: field.text, int: field.int, list: field.texts, bool: field.bool };
-const blockFields = Object.entries(routeSettings).map(([name, { kind }]) => [
-	name.replaceAll("-", "_"),
-	{ name, field: fieldByKind[kind] },
-]);
-
-export const routesBlock = block<RoutesLayer>({
-	...Object.fromEntries(blockFields),
-	config: to<RoutesLayer, "config">("config", field.text),
-});
 
 /** Validates the `routes` block and fills in its defaults. Error: `CONFIG_VALUE_INVALID`. */
 export function routesConfig(layer: RoutesLayer) {

@@ -6,7 +6,7 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { openBackupDirectory } from "../../snapshot/index.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { StateEngine } from "../state-engine.ts";
+import type { StateEngine } from "../cluster/index.ts";
 import { scheduleBackups } from "./schedule.ts";
 
 /** The timeout for `backup.command`. */

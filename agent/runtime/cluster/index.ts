@@ -8,3 +8,4 @@ export { createEtcdEngine, type EtcdEngine } from "./etcd-engine.ts";
 export { type Cluster, openCluster } from "./open-cluster.ts";
 export { createRaftEngine, type RaftEngine } from "./raft-engine.ts";
 export { aliveServers, parseServerMember, serversInAllDatacenters, serversInDatacenter } from "./server-member.ts";
+export type { StateEngine } from "./state-engine.ts";

@@ -3,17 +3,24 @@ import { nodeDisk } from "../../../lib/node/index.ts";
 import { callServer, methods } from "../../rpc/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { LanPool } from "../pool/index.ts";
-import type { ServerDependencies } from "../server-dependencies.ts";
+import type { RpcTls } from "../rpc-tls.ts";
+import type { EnrolledAgent } from "./dependencies.ts";
 import { createRevocationCheck } from "./enrollment.ts";
 import { hashRemovedIds, openRemovedElsewhere, removedIds, removedTag } from "./removed-elsewhere.ts";
 
 const callTimeoutMs = 5_000;
 
+interface RemovalDependencies extends EnrolledAgent {
+	readonly rpcTls: RpcTls;
+	/** Returns the gossip pool, or undefined while it is not open. */
+	readonly pool: () => LanPool | undefined;
+}
+
 /**
  * Makes the server port reject agents that were removed from this or another datacenter, and closes their connections.
  * Returns a function to call once the gossip pool is open.
  */
-export async function followRemovals(deps: ServerDependencies, store: StateStore): Promise<(pool: LanPool) => void> {
+export async function followRemovals(deps: RemovalDependencies, store: StateStore): Promise<(pool: LanPool) => void> {
 	const { config, rpcTls, clock, opened } = deps;
 	const isSecure = () => deps.active.current().config.identity !== undefined;
 

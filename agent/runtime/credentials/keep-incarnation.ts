@@ -1,13 +1,13 @@
 import { changeIdentity, followIncarnations, incarnationTag } from "../../security/identity/index.ts";
-import type { AgentContext } from "../agent-context.ts";
 import type { LanPool } from "../pool/index.ts";
+import type { EnrolledAgent } from "./dependencies.ts";
 
 /**
  * Keeps the cluster's incarnation up to date in the agent's identity file and gossip tags. Each restore of a cluster
  * starts a new incarnation, and agents use only servers whose tag matches their own, so that they ignore servers that
  * still have the old data.
  */
-export function keepIncarnation({ config, active, clock, logger, opened }: AgentContext, pool: LanPool): void {
+export function keepIncarnation({ config, active, clock, logger, opened }: EnrolledAgent, pool: LanPool): void {
 	const follower = followIncarnations(config.identity ?? {}, {
 		isServer: config.server,
 		// Only agents with an identity can belong to a restored cluster.

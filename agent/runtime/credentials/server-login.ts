@@ -5,8 +5,7 @@ import type { AclEndpoints, AclToken } from "../../endpoints/index.ts";
 import { loginProofPath, loginTokenDescription } from "../../security/identity/index.ts";
 import { globalManagement } from "../../security/policy/index.ts";
 import type { AclTokenContent } from "../../state/index.ts";
-import type { AgentContext } from "../agent-context.ts";
-import type { RunningServer } from "../server.ts";
+import type { EnrolledAgent, EnrollingServer } from "./dependencies.ts";
 import { managementTokenInput } from "./found-cluster.ts";
 
 const replicationMsMax = 10_000;
@@ -19,8 +18,8 @@ const pollMs = 50;
  */
 export async function serverLogin(
 	proof: string,
-	{ config, clock, logger }: AgentContext,
-	server: RunningServer | undefined,
+	{ config, clock, logger }: EnrolledAgent,
+	server: EnrollingServer | undefined,
 ): Promise<string> {
 	const acl = server?.endpoints.acl;
 	if (server === undefined || acl === undefined || config.dataDir === "")

@@ -5,4 +5,4 @@ export { countMemberEvents } from "./member-events.ts";
 export { createExpiryGauge, registerServerGauges, startRaftMetrics } from "./server-gauges.ts";
 export { type AgentMetricName, agentMetrics } from "./table.ts";
 export { traceChanges } from "./trace-changes.ts";
-export { timeWrites } from "./write-timer.ts";
+export { timeWrites, type WriteTimer } from "./write-timer.ts";

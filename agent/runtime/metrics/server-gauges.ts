@@ -3,8 +3,7 @@ import { performance } from "node:perf_hooks";
 import { withoutPause } from "../../../lib/async/steps.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
-import type { Cluster } from "../cluster/index.ts";
-import type { StateEngine } from "../state-engine.ts";
+import type { Cluster, StateEngine } from "../cluster/index.ts";
 import { type RaftSources, watchRaft } from "./raft-events.ts";
 import type { AgentMetricName } from "./table.ts";
 
@@ -13,7 +12,7 @@ const dayMs = 86_400_000;
 const expiringMax = 10_000;
 
 interface ServerSources {
-	readonly engine: Pick<StateEngine, "store" | "log" | "etcd" | "raft">;
+	readonly engine: StateEngine;
 	readonly cluster: Pick<Cluster, "serverPool" | "leaderChangeCount">;
 	readonly clock: Clock;
 }

@@ -1,6 +1,9 @@
 import type { Metrics } from "../../../lib/metrics/index.ts";
-import type { WriteTimer } from "../server-endpoints.ts";
+import type { Command } from "../../fsm/index.ts";
 import type { AgentMetricName } from "./table.ts";
+
+/** Receives the time that each write took to become durable and be applied. */
+export type WriteTimer = (kind: Command["kind"], elapsedMs: number) => void;
 
 /** Maps command kinds to Consul's metrics. All other kinds are recorded only in `raft.commitTime`. */
 const names: Readonly<Partial<Record<Parameters<WriteTimer>[0], AgentMetricName>>> = {

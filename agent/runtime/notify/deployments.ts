@@ -7,24 +7,30 @@ import {
 	parseResult,
 } from "../../../lib/catalog/deployments.ts";
 import type { Change } from "../../../lib/notify/message.ts";
-import type { AgentContext } from "../agent-context.ts";
-import type { OwnDatacenter } from "../own-datacenter.ts";
-import { createOwnKeysReader, type OwnKeysReader } from "../own-keys.ts";
 import { buildChange } from "./rules.ts";
+
+/** Lists the KV entries under a prefix. */
+type KeysReader = (prefix: string, signal: AbortSignal) => Promise<{ readonly value: readonly KeyEntry[] }>;
+
+interface KeyEntry {
+	readonly key: string;
+	readonly value: Uint8Array;
+	readonly modifyIndex: number;
+}
 
 /**
  * Finds deployments that failed or were rolled back. They are one-time events and not ongoing problems, so the
  * cluster's status (the verdict) does not list them, and they are read from the KV store instead.
  */
 export class FailedDeployments {
-	readonly #readKeys: OwnKeysReader;
+	readonly #readKeys: KeysReader;
 	readonly #startedMs: number;
 	/** The modify index of each deployment key at the last read. Undefined before the first read. */
 	#seen: ReadonlyMap<string, number> | undefined;
 
-	constructor(context: AgentContext, datacenter: OwnDatacenter) {
-		this.#readKeys = createOwnKeysReader(context, datacenter);
-		this.#startedMs = context.clock.nowMs();
+	constructor(readKeys: KeysReader, startedMs: number) {
+		this.#readKeys = readKeys;
+		this.#startedMs = startedMs;
 	}
 
 	/** Returns the deployments that have failed since the last call or, on the first call, since the agent started. */

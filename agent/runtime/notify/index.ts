@@ -18,6 +18,7 @@ import { allowAll, anonymousToken } from "../../security/policy/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { dependsOnOthers } from "../cluster/index.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
+import { createOwnKeysReader } from "../own-keys.ts";
 import { isSettled } from "../verdict/index.ts";
 import { FailedDeployments } from "./deployments.ts";
 import { createOutbox } from "./outbox.ts";
@@ -71,7 +72,7 @@ export async function startNotifying(
 
 	const file = await openReportedFile(config.dataDir, logger);
 	const tracker = new Tracker(node, file.stored);
-	const deployments = new FailedDeployments(context, datacenter);
+	const deployments = new FailedDeployments(createOwnKeysReader(context, datacenter), clock.nowMs());
 	let saved = Promise.resolve();
 	/**
 	 * Whether there are changes that no receiver has processed yet. The file is not updated until then, so that a

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import type { AgentMemberRecord } from "../../local/index.ts";
 
 /**
  * The gossip tag in which an agent lists the problems that it has reported, so that other agents do not repeat them.
@@ -45,7 +44,11 @@ export function formatNotifyTag(group: string, { open, closed, hasMore }: Claims
 	return `${group}.${open.join("")}.${closed.join("")}${hasMore ? "+" : ""}`;
 }
 
-type Member = Pick<AgentMemberRecord, "name" | "status" | "tags">;
+interface Member {
+	readonly name: string;
+	readonly status: "alive" | "leaving" | "left" | "failed";
+	readonly tags: Readonly<Record<string, string>>;
+}
 
 /**
  * Reads the peers' claims from their tags, and ranks this agent among them. The leader comes first, because it needs no

@@ -4,11 +4,16 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { type Incident, incidentPrefix, incidentsMax, parseIncident } from "../../../lib/routes/incidents.ts";
-import type { Endpoints } from "../../endpoints/index.ts";
+import type { Endpoints, ReadOptions, Result } from "../../endpoints/index.ts";
 import type { KvRecord } from "../../state/index.ts";
-import type { OwnKeysReader } from "../own-keys.ts";
 import { IncidentLog, type IncidentWrite } from "./incident-log.ts";
 import { findRecovered } from "./incident-probes.ts";
+
+/**
+ * Lists the KV entries under a prefix in which disco records its own state. It uses the agent's permissions rather than
+ * a caller's, and works without a leader.
+ */
+export type OwnKeysReader = (prefix: string, signal: ReadOptions["signal"]) => Promise<Result<readonly KvRecord[]>>;
 
 /**
  * A failure to record incidents is logged at most this often, because every attempt fails while the disk or the quota

@@ -3,6 +3,6 @@
  * Both the status endpoint and the metrics use it.
  */
 export { countProblems } from "./count-problems.ts";
-export { createIncidentRecorder } from "./incident-keys.ts";
+export { createIncidentRecorder, type OwnKeysReader } from "./incident-keys.ts";
 export { isSettled } from "./is-settled.ts";
 export { createJudge } from "./judge.ts";

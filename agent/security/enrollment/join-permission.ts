@@ -1,5 +1,5 @@
 import { timingSafeEqual } from "node:crypto";
-import { describeDuration } from "../../../lib/api/verdict/duration.ts";
+import { describeDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../../state/index.ts";

@@ -1,8 +1,8 @@
 import { createHash, createPublicKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
-import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
+import { describeDuration } from "../../../lib/duration.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { JoinToken } from "./join-token.ts";

@@ -1,5 +1,5 @@
 import { summarizeSnapshot } from "../../../agent/runtime/index.ts";
-import { describeDuration } from "../../../lib/api/verdict/duration.ts";
+import { describeDuration } from "../../../lib/duration.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";

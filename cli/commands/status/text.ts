@@ -1,7 +1,7 @@
 import type { Problem, ProblemCode, Verdict, VerdictOverview } from "../../../lib/api/index.ts";
-import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { formatServingCount } from "../../../lib/api/verdict/service-rows.ts";
 import { selectShownProblems } from "../../../lib/api/verdict/shown-problems.ts";
+import { describeDuration } from "../../../lib/duration.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { formatColumns, oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";

@@ -4,7 +4,6 @@
  */
 import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
-import type { MetadataSpelling } from "../metadata.ts";
 import { isAddressKey, isRouteKey, problemOption, problemText, type RouteMeta, unquote } from "../route-keys.ts";
 import { displayName } from "./rows.ts";
 
@@ -67,8 +66,14 @@ interface LabelName {
 	readonly option: string | undefined;
 }
 
+/** The prefixes of disco's own variables and labels, such as `SERVICE_` and `disco.service.`. */
+interface Prefixes {
+	readonly prefix: string;
+	readonly labelPrefix: string;
+}
+
 /** Returns the variables and labels of a container that look like misspelt route labels. */
-export function findMisspeltLabels(container: Container, spelling: MetadataSpelling): readonly MisspeltLabel[] {
+export function findMisspeltLabels(container: Container, spelling: Prefixes): readonly MisspeltLabel[] {
 	const { prefix, labelPrefix } = spelling;
 	// The prefixes that a name may have been meant to have; by default `service`, `discoservice` and `disco`.
 	const labelNamespace = labelPrefix.replace(/[^.]+\.$/, "");
@@ -96,7 +101,7 @@ export function findMisspeltLabels(container: Container, spelling: MetadataSpell
 	});
 }
 
-function listCandidates(container: Container, { prefix, labelPrefix }: MetadataSpelling): readonly Candidate[] {
+function listCandidates(container: Container, { prefix, labelPrefix }: Prefixes): readonly Candidate[] {
 	const variables = container.environment.map((assignment) => {
 		const name = assignment.replace(/=.*/s, "");
 		return { name, value: assignment.slice(name.length + 1), prefixes: [prefix] };

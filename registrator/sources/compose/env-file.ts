@@ -1,6 +1,6 @@
 import type { DiscoError } from "../../../lib/errors.ts";
 import { controlEscapes } from "../../../lib/text/escapes.ts";
-import { invalid } from "./files.ts";
+import { invalid } from "./errors.ts";
 import { interpolate, type Lookup } from "./variables.ts";
 
 /** A variable as it is written in a file. */

@@ -1,6 +1,7 @@
 import { errorMessage } from "../../../lib/errors.ts";
 import { parseEnvFile } from "./env-file.ts";
-import { invalid, type ProjectFiles, type ProjectService, withPathInErrors } from "./files.ts";
+import { invalid } from "./errors.ts";
+import { type ProjectFiles, type ProjectService, withPathInErrors } from "./files.ts";
 import { type Fields, isMap, toList, toPairStrings } from "./merge.ts";
 import type { Lookup } from "./variables.ts";
 

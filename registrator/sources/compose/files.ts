@@ -1,5 +1,6 @@
-import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { type DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
+import { invalid } from "./errors.ts";
 import { type Fields, isMap } from "./merge.ts";
 
 /** Reads the files of a project. Errors contain the file's name. */
@@ -71,8 +72,4 @@ export function withPathInErrors<Result>(path: string, read: () => Result): Resu
 		const [line = ""] = errorMessage(error).split("\n");
 		throw invalid(line.startsWith(path) ? line : `${path}: ${line}`, error);
 	}
-}
-
-export function invalid(message: string, cause?: unknown): DiscoError {
-	return new DiscoError("SOURCE_INVALID", message, { cause, retryable: true });
 }

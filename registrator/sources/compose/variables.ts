@@ -1,4 +1,4 @@
-import { invalid } from "./files.ts";
+import { invalid } from "./errors.ts";
 
 /**
  * How a text refers to a variable: `bare` is `$NAME`, `braced` is `${NAME}`, and `conditional` has an operator, as in

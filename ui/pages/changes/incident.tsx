@@ -1,5 +1,5 @@
 import type { TimelineEntry } from "../../../lib/api/index.ts";
-import { describeDuration } from "../../../lib/api/verdict/duration.ts";
+import { describeDuration } from "../../../lib/duration.ts";
 import { type IncidentEvent, parseIncidentKey, parseIncidentNote } from "../../../lib/routes/incidents.ts";
 import { StateText } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";

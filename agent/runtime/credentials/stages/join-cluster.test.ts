@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { EnrollmentEndpoints } from "../../../endpoints/index.ts";
 import { encodeJoinToken } from "../../../security/identity/index.ts";
-import type { ActiveConfig } from "../../active-config.ts";
+import type { ReloadableConfig } from "../dependencies.ts";
 import { joinCluster } from "./join-cluster.ts";
 
 it("lets an agent join again only if the cluster did not admit it", async () => {
@@ -21,7 +21,7 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 		servers: [],
 	});
 	const config = { dataDir, nodeName: "s1", server: true, identity: {} };
-	const active = { current: () => ({ config }) } as unknown as ActiveConfig;
+	const active = { current: () => ({ config }) } as unknown as ReloadableConfig;
 
 	const joined = async (lacks: string, isMoving: boolean) => {
 		const report = {

@@ -8,8 +8,8 @@ import {
 	requestJoin,
 	writeIdentity,
 } from "../../../security/identity/index.ts";
-import type { ActiveConfig } from "../../active-config.ts";
 import type { LanPool } from "../../pool/index.ts";
+import type { ReloadableConfig } from "../dependencies.ts";
 
 const readOptions = { datacenter: "", token: "" };
 
@@ -21,7 +21,7 @@ const readOptions = { datacenter: "", token: "" };
 export async function joinCluster(
 	encodedToken: string,
 	parts: {
-		readonly active: ActiveConfig;
+		readonly active: ReloadableConfig;
 		readonly nodeId: string;
 		readonly enrollment: EnrollmentEndpoints | undefined;
 		readonly pool: Pick<LanPool, "rejoin"> | undefined;

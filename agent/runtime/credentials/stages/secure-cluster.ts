@@ -9,8 +9,7 @@ import {
 	signerFromExistingCa,
 	writeIdentity,
 } from "../../../security/identity/index.ts";
-import type { ActiveConfig } from "../../active-config.ts";
-import type { RunningServer } from "../../server.ts";
+import type { EnrollingServer, ReloadableConfig } from "../dependencies.ts";
 
 /** The longest time to wait until the CA has been written to the state. */
 const initializationMsMax = 30_000;
@@ -30,10 +29,10 @@ export interface SecureRequest {
 export async function secureCluster(
 	{ managementToken, authority }: SecureRequest,
 	parts: {
-		readonly active: ActiveConfig;
+		readonly active: ReloadableConfig;
 		readonly nodeId: string;
 		/** Undefined on a client agent. */
-		readonly server: RunningServer | undefined;
+		readonly server: EnrollingServer | undefined;
 		readonly clock: Clock;
 	},
 ): Promise<void> {
@@ -85,7 +84,7 @@ export async function secureCluster(
 
 /** Creates this server's identity: its certificate, keys and tokens. It uses the request's CA, or else a new one. */
 function buildIdentity(
-	{ nodeName, datacenter, dns, advertiseAddress, gossip }: ReturnType<ActiveConfig["current"]>["config"],
+	{ nodeName, datacenter, dns, advertiseAddress, gossip }: ReturnType<ReloadableConfig["current"]>["config"],
 	{ managementToken, authority }: SecureRequest,
 	{ nodeId, nowMs }: { readonly nodeId: string; readonly nowMs: number },
 ): ReturnType<typeof createFirstIdentity> {
@@ -108,7 +107,7 @@ function buildIdentity(
 	});
 }
 
-function describeLeader({ cluster }: RunningServer): string {
+function describeLeader({ cluster }: EnrollingServer): string {
 	const address = cluster.leaderAddress();
 	return (
 		cluster.servers().find((each) => each.address === address)?.name ?? "the leader (disco operator raft list-peers)"

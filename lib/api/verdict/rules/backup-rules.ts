@@ -1,3 +1,4 @@
+import { describeDuration } from "../../../duration.ts";
 import {
 	aliveServersByIncarnation,
 	describeIncarnation,
@@ -5,7 +6,6 @@ import {
 	type TaggedMember,
 } from "../../incarnation.ts";
 import { backupStateOf, isFromFuture, type VerdictOverview } from "../../index.ts";
-import { describeDuration } from "../duration.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 
