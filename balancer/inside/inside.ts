@@ -23,7 +23,7 @@ export interface InternalNamesState {
 
 /**
  * Makes the routes that are restricted with `ROUTE_CALLERS` available to the containers on this machine, and finds out
- * which of their TCP ports HAProxy can open (docs/reference/names-inside.md).
+ * which of their TCP ports HAProxy can open (docs/reference/networking.md).
  */
 export class InternalNames {
 	readonly #ports: FreePorts;

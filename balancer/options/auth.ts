@@ -12,7 +12,7 @@ import { namedValues, parseName, union } from "./values.ts";
 export const auth: RouteOption<readonly string[]> = {
 	label: "AUTH",
 	example: "staff",
-	meaning: "requires [basic auth](logins.md#basic-auth) with the users in the key `disco/routes/users/staff`",
+	meaning: "requires [basic auth](#basic-auth) with the users in the key `disco/routes/users/staff`",
 	read: (text) => [parseName(text, "the name of a user list")],
 	add: union,
 	rejects: "clients",

@@ -5,7 +5,7 @@ export const callers: RouteOption<readonly string[]> = {
 	label: "CALLERS",
 	example: "project,billing",
 	meaning:
-		"admits only containers of these Compose projects and services to an [internal name](names-inside.md). It requires disco-edge",
+		"admits only containers of these Compose projects and services to an [internal name](networking.md#internal-names). It requires disco-edge",
 	read(text) {
 		const names = parseList(text.toLowerCase());
 		if (names.some((name) => !/^[\w.-]+(?:\/[\w.-]+)?$/.test(name)))

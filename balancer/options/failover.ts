@@ -5,7 +5,7 @@ export const failover: RouteOption<true> = {
 	label: "FAILOVER",
 	example: "true",
 	meaning:
-		"lets [the next instance](names-inside.md#several-instances) of `tcp://NAME.internal` take over when the active instance stops",
+		"lets [the next instance](networking.md#several-instances) of `tcp://NAME.internal` take over when the active instance stops",
 	read: parseOnOff,
 	worksWithTcp: true,
 	describe: () => "failover",

@@ -19,7 +19,7 @@ interface AuthEndpoint {
 export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 	label: "FORWARD_AUTH",
 	example: "authelia/api/authz/forward-auth",
-	meaning: "checks each request with this [forward auth service](logins.md#forward-auth) and path first",
+	meaning: "checks each request with this [forward auth service](#forward-auth) and path first",
 	read(text) {
 		const [, service, path = "/", without] = /^([\w.-]+)(\/[\w.~@:+=/?&%-]*)?(?: without (\S+))?$/.exec(text) ?? [];
 		if (service === undefined) throw invalidValue("SERVICE/PATH, such as authelia/api/authz/forward-auth");

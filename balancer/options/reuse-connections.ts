@@ -8,8 +8,7 @@ import { parseOnOff } from "./values.ts";
 export const reuseConnections: RouteOption<true> = {
 	label: "REUSE_CONNECTIONS",
 	example: "true",
-	meaning:
-		"also sends POST and other [unsafe methods](proxying.md#unsafe-methods) on reused connections, for busy APIs",
+	meaning: "also sends POST and other [unsafe methods](#unsafe-methods) on reused connections, for busy APIs",
 	read: parseOnOff,
 	describe: () => "reuse connections",
 	fields: (isOn) => ({ ReuseConnections: isOn === true }),

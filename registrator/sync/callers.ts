@@ -9,7 +9,7 @@ import type { Overview } from "../reconcile/types.ts";
 /**
  * Records the Compose project, service names and addresses of each local container. The balancer uses them to find out
  * which container is calling an internal name such as `api.internal`, because each project has its own internal names
- * (docs/reference/names-inside.md).
+ * (docs/reference/networking.md).
  */
 export class Callers {
 	readonly #isBridged: (address: string) => boolean;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { compareWithTraefik, isBasicCombination, readManualRows } from "./differential/comparison.ts";
 
-// Each difference between Traefik and disco must be listed in docs/reference/proxying.md.
+// Each difference between Traefik and disco must be listed in docs/internals/proxying.md.
 
 const seen = compareWithTraefik(isBasicCombination);
 

@@ -17,7 +17,7 @@ export const knownIssues = {
 
 /** The limits that tests tolerate. Each text is a part of the page that describes the limit. */
 export const documentedLimits = {
-	"lost machine": { page: "docs/reference/machines.md", text: "Requests to a machine that was just lost fail" },
+	"lost machine": { page: "docs/reference/networking.md", text: "Requests to a machine that was just lost fail" },
 	"unresponsive HAProxy": {
 		page: "docs/reference/registrator.md",
 		text: "While HAProxy does not reply there, a stopped container's address stays in use",

@@ -420,7 +420,7 @@ Only file names are read, up to 10,000 per directory. As long as the balancer fi
 		),
 		ignored(
 			"HTTP_PORT HTTPS_PORT ENABLE_IPV6 TRUST_DOWNSTREAM_PROXY DISABLE_ACCESS_LOGS LOG_{FORMAT,FORMAT_ESCAPE,JSON} DOCKER_*",
-			"these are variables of nginx-proxy itself. Use the [options of the balancer](../reference/balancer.md#options-of-the-balancer) and the registrator",
+			"these are variables of nginx-proxy itself. Use the [options of the balancer](../reference/command-line.md#disco-template-balancer) and the registrator",
 		),
 		ignored(
 			"DEFAULT_{HOST,ROOT} DEBUG_ENDPOINT ENABLE_{HTTP2,HTTP3,PROXY_PROTOCOL} NON_GET_REDIRECT TRUST_DEFAULT_CERT PREFER_IPV6_NETWORK RESOLVERS SHA1_UPSTREAM_NAME NGINX_CONTAINER_LABEL ACME_HTTP_CHALLENGE_ACCEPT_UNKNOWN_HOST",

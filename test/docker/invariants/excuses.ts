@@ -6,7 +6,7 @@ import type { Hit, Request } from "./model.ts";
 const holdMs = 13_000;
 /** A held request tries again at least this often, also if its connection attempts time out. */
 const retryMs = 5_000;
-/** The other machines stop using a lost one within this time (docs/reference/machines.md). */
+/** The other machines stop using a lost one within this time (docs/reference/networking.md). */
 const detectionMs = 4_500;
 
 /** Everything that has happened during one event. */

@@ -24,7 +24,7 @@ export const isBasicCombination = ({ way, backend }: Combination) =>
 
 /** Returns the names of the differences that the manual lists. */
 export function readManualRows(): readonly string[] {
-	const [, section = ""] = readFileSync("docs/reference/proxying.md", "utf8").split("## Differences from Traefik");
+	const [, section = ""] = readFileSync("docs/internals/proxying.md", "utf8").split("## Differences from Traefik");
 	return [...section.matchAll(/^\| (.+?) \|/gm)].map(([, row = ""]) => row).slice(1);
 }
 
