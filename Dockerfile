@@ -18,7 +18,7 @@ RUN npm pkg delete $(printf 'devDependencies.%s ' @arethetypeswrong/cli @biomejs
 # .dockerignore lists the sources.
 COPY . .
 # GOMEMLIMIT makes esbuild collect its garbage in time for a server with 1 GB.
-RUN GOMEMLIMIT=300MiB node scripts/build.mjs disco disco-registrator disco-template disco-env disco-start ui compiled && chmod -R a+rX examples images \
+RUN GOMEMLIMIT=300MiB node scripts/build.mjs disco disco-registrator disco-template disco-env disco-start ui compiled && chmod -R a+rX examples edge \
 	&& { [ ! -e /usr/local/LICENSE ] || cp /usr/local/LICENSE LICENSE.node; }
 
 FROM node AS programs
@@ -36,7 +36,7 @@ ENV NODE_ENV=production XDG_CONFIG_HOME=/data/config
 # Follows the conventions of Consul's official image, so that its definitions work with the image name replaced
 # (docs/migration/move.md).
 FROM programs AS disco
-COPY images/consul/ /usr/local/bin/
+COPY edge/consul/ /usr/local/bin/
 RUN chmod 755 /usr/local/bin/consul /usr/local/bin/docker-entrypoint.sh \
 	&& mkdir -p /consul/config /consul/data && chown -R 1000:1000 /consul
 USER node
@@ -70,7 +70,7 @@ RUN node --version
 
 # The balancer alone, with each service at NAME.localhost.
 FROM haproxy-with-node AS haproxy
-COPY --from=build /src/dist /src/images/by-name.sh /opt/disco/
+COPY --from=build /src/dist /src/edge/by-name.sh /opt/disco/
 RUN mkdir -p /run/disco && ln -s run/haproxy.sock /run/disco/ && chown haproxy:haproxy /run/disco
 # The registrator warns about services on networks that have no container with this label.
 LABEL disco.balancer=true
@@ -93,9 +93,9 @@ COPY --chown=node examples/demo/walkthrough.mjs /opt/demo/walkthrough.mjs
 USER node
 CMD ["node", "/opt/demo/walkthrough.mjs"]
 
-# Agent, registrator, disco-template and HAProxy in one container. images/ starts and supervises them.
+# Agent, registrator, disco-template and HAProxy in one container. edge/ starts and supervises them.
 FROM haproxy-with-node AS together
-COPY --from=build /src/dist /src/images/health-check.sh /opt/disco/
+COPY --from=build /src/dist /src/edge/health-check.sh /opt/disco/
 # The health check needs socat, which older images of HAProxy lack.
 RUN command -v socat || { apt-get update && apt-get install -y --no-install-recommends socat && rm -rf /var/lib/apt/lists/*; }
 # /var/run becomes a relative symlink, because some versions of Docker reject `docker cp` if the socket is mounted under
@@ -116,21 +116,21 @@ FROM together AS edge
 # `disco-edge tools` installs these together with the programs.
 COPY --from=build /src/examples /opt/examples
 COPY --from=build /src/LICENSE* /opt/
-# V8 uses a code cache only with the flags that it was written with. These are those of ENTRYPOINT and images/child.ts.
+# V8 uses a code cache only with the flags that it was written with. These are those of ENTRYPOINT and edge/child.ts.
 RUN node --no-maglev /opt/disco/disco.compile.js disco-start disco-template \
 	&& node --no-maglev --optimize-for-size /opt/disco/disco.compile.js disco
 # `docker exec disco disco ...` finds its token in this directory. More malloc arenas would only cost memory.
 ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data
 # Fails if HAProxy or another program in this container is broken, but not if an application is (docs/reference/installation.md).
-# The timeout is long because the check is a long poll (images/held-checks.ts). It has its own, short timeouts.
+# The timeout is long because the check is a long poll (edge/held-checks.ts). It has its own, short timeouts.
 HEALTHCHECK --interval=5s --timeout=150s --retries=2 --start-period=30s CMD ["sh", "/opt/disco/health-check.sh", "/dev/disco-health.sock"]
 ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "/opt/disco/disco-start.js", "edge"]
 CMD []
 
 # Everything for one machine, with each named container at NAME.localhost (examples/all-in-one).
 FROM together AS all
-COPY --from=build /src/images/by-name.sh /opt/disco/
+COPY --from=build /src/edge/by-name.sh /opt/disco/
 RUN mkdir -p /run/disco && ln -s /data/balancer/run/haproxy.sock /run/disco/ && chown 1000:1000 /data /run/disco
 ENV HAPROXY_PORT=80
 VOLUME /data

@@ -8,7 +8,7 @@ import { toolsPath } from "./test/support/tools.ts";
 
 /** Directories with unit tests. `test/` holds the tests that span directories and start real programs. */
 const sources =
-	"{agent,cli,client,lib,registrator,template,balancer,deploy,ui,envconsul,images,examples,bench,scripts,site}";
+	"{agent,cli,client,lib,registrator,template,balancer,deploy,ui,envconsul,edge,protocol,status,examples,bench,scripts,site}";
 
 /** These simulations span directories, so they are loaded like the files in `test/`. */
 const simulations = "{balancer,deploy}/sim/**/*.test.ts";

@@ -5,16 +5,11 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { findUserId, makeDirs } from "../lib/node/index.ts";
 import { type FlagGroups, groupedFlagsHelp } from "../lib/options/flag-groups.ts";
 import { type FlagSpecs, parseFlags } from "../lib/options/flags.ts";
-import {
-	optionSpecs,
-	type RoutesConfig,
-	type RoutesLayer,
-	routeSettings,
-	routesConfig,
-} from "../template/config/index.ts";
+import { optionSpecs } from "../template/config/index.ts";
 import type { CommandDependencies } from "../template/program/balancer-plugin.ts";
 import { builtIns, builtInTemplate } from "./proxy/built-in.ts";
 import { RouteFiles } from "./proxy/files.ts";
+import { type RoutesConfig, type RoutesLayer, routeSettings, routesConfig } from "./settings/index.ts";
 
 export const balancerFlags = {
 	...routeSettings,

@@ -1,13 +1,13 @@
-import type { RouteReport } from "../lib/api/index.ts";
 import { DiscoError } from "../lib/errors.ts";
-import { type EdgeStart, sendToParent, waitForParentMessage } from "../lib/process/edge-start.ts";
-import type { RoutesConfig } from "../template/config/index.ts";
+import type { RouteReport } from "../protocol/api/index.ts";
+import { type EdgeStart, sendToParent, waitForParentMessage } from "../protocol/edge-start.ts";
 import type { ProxyProcess } from "../template/program/balancer-plugin.ts";
 import type { ComponentDependencies } from "./dependencies.ts";
 import { haproxyCommand } from "./proxy/built-in.ts";
 import { routePaths } from "./proxy/files.ts";
 import type { PartialFailure } from "./proxy/partial-check.ts";
 import { describePorts, routeLines } from "./report/start-lines.ts";
+import type { RoutesConfig } from "./settings/index.ts";
 
 const routePollMs = 1_000;
 

@@ -8,8 +8,8 @@ import { Activity } from "../lib/env/index.ts";
 import { FakeClock, fakeRandom } from "../lib/env/testing/index.ts";
 import { silentLogger } from "../lib/log/index.ts";
 import { createCa, createKeyPair, exportPublicKey, signCertificate } from "../lib/x509/index.ts";
-import { routesConfig } from "../template/config/index.ts";
 import { createCertificates } from "./certificates/index.ts";
+import { routesConfig } from "./settings/settings.ts";
 import { Machine } from "./sources/machine.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);

@@ -9,8 +9,8 @@ import { Activity, type Clock } from "../lib/env/index.ts";
 import { FakeClock } from "../lib/env/testing/index.ts";
 import { silentLogger } from "../lib/log/index.ts";
 import { nodeRandom } from "../lib/node/index.ts";
-import { routesConfig } from "../template/config/index.ts";
 import { Balancer } from "./main.ts";
+import { routesConfig } from "./settings/settings.ts";
 import { QuorumMonitor } from "./sources/without-quorum.ts";
 
 it("the inputs and side jobs wake an idle balancer at most 32 times a minute", async () => {

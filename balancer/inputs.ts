@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
-import { readEdgeStart } from "../lib/process/edge-start.ts";
-import type { RouteAddress } from "../lib/routes/index.ts";
-import type { RoutesConfig } from "../template/config/index.ts";
+import { readEdgeStart } from "../protocol/edge-start.ts";
+import type { RouteAddress } from "../protocol/routes/index.ts";
 import { parseBoundPorts } from "../template/haproxy/index.ts";
 import { type Certificates, createCertificates } from "./certificates/index.ts";
 import { type Compiled, compile } from "./compile.ts";
@@ -13,6 +12,7 @@ import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
 import { buildSnapshot, httpsHosts, type Snapshot, type SnapshotInput } from "./proxy/snapshot.ts";
 import { backendNumbersByKey } from "./routes/table.ts";
 import type { RouteTable } from "./routes/types.ts";
+import type { RoutesConfig } from "./settings/index.ts";
 import { findPortConflict } from "./sources/listeners.ts";
 import { Machine } from "./sources/machine.ts";
 import { usablePartials } from "./sources/partials.ts";

@@ -2,13 +2,13 @@ import { expect, it } from "vitest";
 import { Activity } from "../lib/env/index.ts";
 import { silentLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { routesConfig } from "../template/config/index.ts";
 import { scratchDir } from "../test/support/scratch.ts";
 import { LocalCopies } from "./certificates/copies.ts";
 import { LinkFiles } from "./link/files.ts";
 import { createConfigChecker } from "./proxy/file-check.ts";
 import { RouteFiles } from "./proxy/files.ts";
 import { maintainLocalRoutesFile } from "./report/local-view.ts";
+import { routesConfig } from "./settings/settings.ts";
 import { saveRoutes } from "./sources/saved.ts";
 
 it("only the owner can read files with private keys or password hashes", async () => {

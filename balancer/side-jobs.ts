@@ -1,8 +1,8 @@
 import { setMaxListeners } from "node:events";
-import type { ToolProblem } from "../lib/api/index.ts";
 import { Backoff } from "../lib/async/backoff.ts";
 import { keepRunning } from "../lib/async/restart-loop.ts";
 import { errorMessage } from "../lib/errors.ts";
+import type { ToolProblem } from "../protocol/api/index.ts";
 import type { BalancerDependencies } from "./dependencies.ts";
 
 const restartDelay = { firstMs: 1_000, maxMs: 30_000 };

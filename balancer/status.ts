@@ -1,4 +1,4 @@
-import type { RouteReport, ToolProblem } from "../lib/api/index.ts";
+import type { RouteReport, ToolProblem } from "../protocol/api/index.ts";
 import type { BalancerStatus } from "../template/report/status.ts";
 import type { Inputs } from "./inputs.ts";
 import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";

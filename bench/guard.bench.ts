@@ -14,10 +14,10 @@ import {
 	write,
 } from "../agent/datacenter/testing/test-server.ts";
 import type { Endpoints, ReadOptions } from "../agent/endpoints/index.ts";
-import { cacheHashes } from "../agent/runtime/credentials/index.ts";
 import { guardEndpoints } from "../agent/security/authorization/guard/guard-endpoints.ts";
 import { createServerPermissions } from "../agent/security/authorization/guard/server-permissions.ts";
 import { token } from "../agent/security/authorization/guard/testing/acl-records.ts";
+import { cacheHashes } from "../agent/security/tokens/hash-cache.ts";
 import { nodeClock, sha256 } from "../lib/node/index.ts";
 import { formatSpread, spread } from "./statistics.ts";
 

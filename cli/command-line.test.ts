@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { fittedColumns, formatColumns, formatPairs } from "../lib/terminal/columns.ts";
 import { runCommandLine } from "./command-line.ts";
-import { fittedColumns, formatColumns, formatPairs } from "./output/columns.ts";
 
 async function run(args: readonly string[], env: Record<string, string> = {}) {
 	let stdout = "";

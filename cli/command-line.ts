@@ -1,5 +1,5 @@
-import { unknownCommandText } from "../lib/api/matched-texts.ts";
 import { DiscoError } from "../lib/errors.ts";
+import { unknownCommandText } from "../protocol/api/matched-texts.ts";
 import { type CommandEntry, type CommandIo, errorLine, isCompatible, isHelp, mistypedCommandError } from "./command.ts";
 import { processIo } from "./process-io.ts";
 

@@ -1,15 +1,15 @@
-import { unknownCommandText } from "../lib/api/matched-texts.ts";
-import { hidePasswords } from "../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { groupedFlagsHelp } from "../lib/options/flag-groups.ts";
 import { type FlagSpecs, flagsHelp, helpWidthMax, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
 import type { CommandIo } from "../lib/terminal/command-io.ts";
+import { outputWidth, wrapText } from "../lib/terminal/wrap.ts";
 import { limitMessage } from "../lib/text/limit-message.ts";
+import { unknownCommandText } from "../protocol/api/matched-texts.ts";
+import { hidePasswords } from "../status/hide-secrets.ts";
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
 import { messageWithAdvice } from "./output/error-advice.ts";
 import { suggestCommand } from "./output/suggest-command.ts";
-import { outputWidth, wrapText } from "./output/wrap.ts";
 
 export type { CommandIo };
 

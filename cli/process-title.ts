@@ -1,4 +1,4 @@
-import { hideSecretFields } from "../lib/api/verdict/hide-secrets.ts";
+import { hideSecretFields } from "../status/hide-secrets.ts";
 
 /**
  * Returns the command line with its secrets hidden, or undefined if it contains none. The caller uses it as the process

@@ -12,7 +12,7 @@ import type {
 	AclTemplateVariables,
 	AclToken,
 	AclTokenUses,
-} from "../lib/api/index.ts";
+} from "../protocol/api/index.ts";
 import { type ReadOptions, type ReadResult, read, readOptional } from "./http/read.ts";
 import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";

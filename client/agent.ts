@@ -8,7 +8,7 @@ import type {
 	DnsAnswer,
 	DnsQuestionType,
 	NotifyResult,
-} from "../lib/api/index.ts";
+} from "../protocol/api/index.ts";
 import type { AgentMetrics } from "./agent-metrics.ts";
 import { statusError } from "./errors.ts";
 import { streamLines } from "./http/lines.ts";

@@ -1,10 +1,10 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, it, vi } from "vitest";
-import type { Announcement, ToolFile } from "../lib/api/index.ts";
 import { Activity } from "../lib/env/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { ChangeLog } from "../lib/tools/change-log.ts";
+import type { Announcement, ToolFile } from "../protocol/api/index.ts";
+import { ChangeLog } from "../protocol/tools/change-log.ts";
 import { eventually } from "../test/support/programs.ts";
 import { withAnnouncements } from "./announcements.ts";
 import { HttpStatusError } from "./errors.ts";

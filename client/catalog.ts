@@ -5,7 +5,7 @@ import type {
 	NodeRecord,
 	ServiceChanges,
 	ServiceRecord,
-} from "../lib/api/index.ts";
+} from "../protocol/api/index.ts";
 import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 import { write } from "./http/write.ts";

@@ -1,3 +1,7 @@
+import { pause } from "../lib/env/index.ts";
+import { DiscoError } from "../lib/errors.ts";
+import { parseServerSentEvents } from "../lib/formats/server-sent-events.ts";
+import { nodeClock } from "../lib/node/clock.ts";
 import type {
 	CatalogServiceEntry,
 	CheckStatus,
@@ -6,11 +10,7 @@ import type {
 	NodeRecord,
 	ServiceEntry,
 	UserEvent,
-} from "../lib/api/index.ts";
-import { pause } from "../lib/env/index.ts";
-import { DiscoError } from "../lib/errors.ts";
-import { parseServerSentEvents } from "../lib/formats/server-sent-events.ts";
-import { nodeClock } from "../lib/node/clock.ts";
+} from "../protocol/api/index.ts";
 import { quietMsMin } from "./cut-off.ts";
 import type { EventClient } from "./event.ts";
 import { parseWithFlags } from "./flags-json.ts";

@@ -7,7 +7,6 @@ import { withAnnouncements } from "./announcements.ts";
 import { type AuthorityClient, createCaClient } from "./authority.ts";
 import { type CatalogClient, createCatalogClient } from "./catalog.ts";
 import { type Changes, createChanges } from "./changes.ts";
-import { type ConsumersClient, createConsumersClient } from "./consumers.ts";
 import { type CoordinateClient, createCoordinateClient } from "./coordinate.ts";
 import { createEventClient, type EventClient } from "./event.ts";
 import { createHealthClient, type HealthClient } from "./health.ts";
@@ -27,6 +26,7 @@ import { createSnapshotClient, type SnapshotClient } from "./snapshot.ts";
 import { createStatusClient, type StatusClient } from "./status.ts";
 import { createSummariesClient, type SummariesClient } from "./summaries.ts";
 import { createTimelineClient, type TimelineClient } from "./timeline.ts";
+import { type ConsumersClient, createConsumersClient } from "./tools.ts";
 import { createTxnClient, type TxnClient } from "./txn.ts";
 
 /** The HTTP API of an agent, with one field for each part of the API. Use `request` for any other endpoint. */

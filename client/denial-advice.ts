@@ -1,5 +1,5 @@
-import { explainTokenText, missingTokenText, uncheckedTokenText } from "../lib/api/matched-texts.ts";
 import { shellWord } from "../lib/text/shell.ts";
+import { explainTokenText, missingTokenText, uncheckedTokenText } from "../protocol/api/matched-texts.ts";
 
 /** The accessor ID of the anonymous token, which applies to requests without a token. */
 const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";

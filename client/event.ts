@@ -1,5 +1,5 @@
-import type { UserEvent } from "../lib/api/index.ts";
 import { BoundedMap } from "../lib/collections/bounded-map.ts";
+import type { UserEvent } from "../protocol/api/index.ts";
 import { callOptions, parseJson, type ReadOptions, type ReadResult, readResponse, toReadResult } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 

@@ -3,8 +3,8 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { HttpServerOptions } from "../agent/http/handler/options.ts";
 import { createRoutes } from "../agent/http/routes/routes.ts";
-import type { Announcement } from "../lib/api/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
+import type { Announcement } from "../protocol/api/index.ts";
 import { type Client, createClient } from "./index.ts";
 
 /** The request that a call must send, and the agent's response to it. */

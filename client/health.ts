@@ -1,4 +1,4 @@
-import type { CheckStatus, HealthCheck, ServiceEntry, ServiceInstances } from "../lib/api/index.ts";
+import type { CheckStatus, HealthCheck, ServiceEntry, ServiceInstances } from "../protocol/api/index.ts";
 import { type ReadOptions, type ReadResult, read, readOptional } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 

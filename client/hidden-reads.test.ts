@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { AclAuthorizationRequest } from "../lib/api/index.ts";
+import type { AclAuthorizationRequest } from "../protocol/api/index.ts";
 import type { Client } from "./client.ts";
 import { HttpStatusError } from "./errors.ts";
 import { refuseHiddenReads } from "./hidden-reads.ts";

@@ -1,7 +1,8 @@
 /// <reference types="node" preserve="true" />
 /** A typed client library for the HTTP API of a disco or Consul agent. */
-export type * from "../lib/api/index.ts";
+
 export { DiscoError } from "../lib/errors.ts";
+export type * from "../protocol/api/index.ts";
 export type {
 	AclAuthMethodRequest,
 	AclBindingRuleRequest,
@@ -29,7 +30,6 @@ export type { AuthorityClient, AuthorityRoot, AuthorityRoots, ServiceCertificate
 export type { CatalogClient, CatalogNode, CatalogNodeServices } from "./catalog.ts";
 export type { Change, Changes, ChangesOptions } from "./changes.ts";
 export { type Client, createClient } from "./client.ts";
-export type { ConsumersClient } from "./consumers.ts";
 export type {
 	CoordinateClient,
 	DatacenterCoordinates,
@@ -87,6 +87,7 @@ export type { SummariesClient } from "./summaries.ts";
 export type { TimelineClient, TimelineOptions } from "./timeline.ts";
 export { readTokenFile } from "./token.ts";
 export { withToolAccess } from "./tool-access.ts";
+export type { ConsumersClient } from "./tools.ts";
 export type {
 	TxnCatalogVerb,
 	TxnCheckOperation,

@@ -1,4 +1,4 @@
-import type { CatalogServiceEntry, ServiceEntry } from "../lib/api/index.ts";
+import type { CatalogServiceEntry, ServiceEntry } from "../protocol/api/index.ts";
 
 /**
  * Returns the `HOST:PORT` of a service instance, for use in URLs and connections. The host is the instance's own

@@ -1,4 +1,4 @@
-import type { KvChanges, KvCheck, KvPage, KvPair, KvSyntaxError } from "../lib/api/index.ts";
+import type { KvChanges, KvCheck, KvPage, KvPair, KvSyntaxError } from "../protocol/api/index.ts";
 import { parseWithFlags } from "./flags-json.ts";
 import { callOptions, type ReadOptions, type ReadResult, readResponse, toReadResult } from "./http/read.ts";
 import type { CallOptions, QueryValue, Requester } from "./http/request.ts";

@@ -1,5 +1,5 @@
-import type { KvPair, KvRevision } from "../lib/api/index.ts";
 import { DiscoError } from "../lib/errors.ts";
+import type { KvPair, KvRevision } from "../protocol/api/index.ts";
 import { parseWithFlags } from "./flags-json.ts";
 import {
 	callOptions,

@@ -1,4 +1,4 @@
-import type { ClusterStage } from "../lib/api/index.ts";
+import type { ClusterStage } from "../protocol/api/index.ts";
 import { read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";

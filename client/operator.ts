@@ -5,7 +5,7 @@ import type {
 	CatalogUsage,
 	Keyring,
 	RaftConfiguration,
-} from "../lib/api/index.ts";
+} from "../protocol/api/index.ts";
 import { parseJson, read, readResponse } from "./http/read.ts";
 import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";

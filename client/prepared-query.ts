@@ -1,4 +1,4 @@
-import type { PreparedQuery, PreparedQueryAnswer, PreparedQueryExplanation } from "../lib/api/index.ts";
+import type { PreparedQuery, PreparedQueryAnswer, PreparedQueryExplanation } from "../protocol/api/index.ts";
 import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";

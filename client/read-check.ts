@@ -1,7 +1,7 @@
-import type { AclAuthorizationRequest } from "../lib/api/index.ts";
 import { BoundedMap } from "../lib/collections/bounded-map.ts";
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
+import type { AclAuthorizationRequest } from "../protocol/api/index.ts";
 import type { Client } from "./client.ts";
 import { isHttpStatus } from "./errors.ts";
 import { callOptions, type ReadOptions, type ReadResult } from "./http/read.ts";

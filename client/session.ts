@@ -1,4 +1,4 @@
-import type { SessionLocks } from "../lib/api/index.ts";
+import type { SessionLocks } from "../protocol/api/index.ts";
 import { isHttpStatus } from "./errors.ts";
 import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";

@@ -1,5 +1,5 @@
-import type { Verdict } from "../lib/api/index.ts";
 import { DiscoError } from "../lib/errors.ts";
+import type { Verdict } from "../protocol/api/index.ts";
 import { read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 

@@ -5,7 +5,7 @@ import type {
 	NodeSummary,
 	SearchResults,
 	ServiceSummary,
-} from "../lib/api/index.ts";
+} from "../protocol/api/index.ts";
 import { type ReadOptions, type ReadResult, read, readOptional } from "./http/read.ts";
 import { type Requester, v1 } from "./http/request.ts";
 

@@ -1,4 +1,4 @@
-import type { Timeline, TimelineKind } from "../lib/api/index.ts";
+import type { Timeline, TimelineKind } from "../protocol/api/index.ts";
 import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
 import { type Requester, v1 } from "./http/request.ts";
 

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
-import { extractTokenSecret } from "../lib/options/printed-secret.ts";
+import { extractTokenSecret } from "../protocol/printed-secret.ts";
 
 /** Maximum size of a token file. The limit keeps an unrelated large file from being read into memory. */
 const fileBytesMax = 64 * 1024;

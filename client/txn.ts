@@ -1,4 +1,11 @@
-import type { CheckDefinition, CheckStatus, HealthCheck, KvPair, NodeRecord, ServiceRecord } from "../lib/api/index.ts";
+import type {
+	CheckDefinition,
+	CheckStatus,
+	HealthCheck,
+	KvPair,
+	NodeRecord,
+	ServiceRecord,
+} from "../protocol/api/index.ts";
 import { statusError } from "./errors.ts";
 import { parseWithFlags } from "./flags-json.ts";
 import type { Answer } from "./http/exchange.ts";

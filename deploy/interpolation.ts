@@ -1,8 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
+import { readAssignments } from "../lib/compose/env-file.ts";
 import type { CommandIo } from "../lib/terminal/command-io.ts";
 import { decodeLossy } from "../lib/text/index.ts";
-import { readAssignments } from "../registrator/sources/compose/env-file.ts";
 import { isSecretName } from "./redactor.ts";
 
 type Environment = CommandIo["env"];

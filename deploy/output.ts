@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from "node:util";
-import type { DeploymentResult } from "../lib/catalog/deployments.ts";
 import type { CommandIo } from "../lib/terminal/command-io.ts";
 import { jsonText } from "../lib/terminal/json-text.ts";
 import { showElapsedTime } from "../lib/terminal/progress.ts";
 import { oneLine } from "../lib/text/index.ts";
+import type { DeploymentResult } from "../protocol/catalog/deployments.ts";
 import type { Release } from "./plan/releases.ts";
 import { Redactor } from "./redactor.ts";
 

@@ -1,6 +1,6 @@
 import { unescape as percentDecode } from "node:querystring";
-import { hidePasswords } from "../lib/api/verdict/hide-secrets.ts";
 import { certainSecretWords } from "../lib/text/secret-words.ts";
+import { hidePasswords } from "../status/hide-secrets.ts";
 import type { Project, Variables } from "./plan/project.ts";
 import { SafeValues } from "./safe-values.ts";
 

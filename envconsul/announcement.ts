@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import type { AnnouncedTool } from "../client/index.ts";
-import type { Use } from "../lib/api/index.ts";
+import type { Use } from "../protocol/api/index.ts";
 import type { Config } from "./config.ts";
 import type { Source } from "./source.ts";
 

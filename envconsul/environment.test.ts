@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { CatalogServiceEntry } from "../lib/api/index.ts";
+import type { CatalogServiceEntry } from "../protocol/api/index.ts";
 import {
 	buildVariables,
 	describeChangedVariables,

@@ -1,7 +1,7 @@
-import type { CatalogServiceEntry } from "../lib/api/index.ts";
 import { stringifyExactJson } from "../lib/secrets/exact-json.ts";
 import { type Secret, versionedData } from "../lib/secrets/request.ts";
 import { listWithMore } from "../lib/text/lists.ts";
+import type { CatalogServiceEntry } from "../protocol/api/index.ts";
 import { type Instance, serviceLinks } from "./service-links.ts";
 import type { KeySource, LinksSource, PrefixSource, SecretSource, ServiceSource, Source } from "./source.ts";
 import { fillTemplate } from "./template-text.ts";

@@ -120,7 +120,7 @@ async function startMetrics(config: Config, runner: Runner, logger: Logger): Pro
 	const [{ startStatusServer }, { envMetricFamilies }, { startTelemetry }] = await Promise.all([
 		import("./status-server.ts"),
 		import("./metrics.ts"),
-		import("../lib/telemetry/start.ts"),
+		import("../protocol/telemetry/start.ts"),
 	]);
 
 	const closeServer =

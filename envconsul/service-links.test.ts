@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ServiceEntry } from "../lib/api/index.ts";
+import type { ServiceEntry } from "../protocol/api/index.ts";
 import { chooseInstance, serviceLinks } from "./service-links.ts";
 
 /** The example in Kubernetes' documentation. */

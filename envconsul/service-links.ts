@@ -1,4 +1,4 @@
-import type { ServiceEntry } from "../lib/api/index.ts";
+import type { ServiceEntry } from "../protocol/api/index.ts";
 
 /** The address of one instance of a service. */
 export interface Instance {

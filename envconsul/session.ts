@@ -2,7 +2,7 @@ import { type Client, createClient, refuseHiddenReads } from "../client/index.ts
 import { type Clock, createQuiescence, type Random } from "../lib/env/index.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
-import { createHiddenEntriesWarner } from "../lib/tools/hidden-entries.ts";
+import { createHiddenEntriesWarner } from "../protocol/tools/hidden-entries.ts";
 import { announcedState, describeSource } from "./announcement.ts";
 import type { Config } from "./config.ts";
 import { orderedResponses, type SourceResponse } from "./environment.ts";

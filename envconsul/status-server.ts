@@ -1,7 +1,7 @@
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { tryParseListenAddress } from "../lib/net/listen-address.ts";
-import { type Page, plainPage, serveStatus } from "../lib/tools/status-server.ts";
+import { type Page, plainPage, serveStatus } from "../protocol/tools/status-server.ts";
 import { type EnvStatus, envMetricFamilies } from "./metrics.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { type Client, kvBytes, type ReadResult, type WatchQuery, watch } from "../client/index.ts";
-import type { KvPair, ServiceEntry } from "../lib/api/index.ts";
 import type { Clock, Random } from "../lib/env/index.ts";
 import type { DiscoError } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { createDenialTracker, denialReason } from "../lib/tools/denial-tracker.ts";
+import type { KvPair, ServiceEntry } from "../protocol/api/index.ts";
+import { createDenialTracker, denialReason } from "../protocol/tools/denial-tracker.ts";
 import type { Config } from "./config.ts";
 import { DeletionWitness, hasNoKeys } from "./empty-sources.ts";
 import type { Pair, SourceResponse } from "./environment.ts";

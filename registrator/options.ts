@@ -3,12 +3,7 @@ import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel
 import { tryParseListenAddress } from "../lib/net/listen-address.ts";
 import { type FlagGroups, groupedFlagsHelp } from "../lib/options/flag-groups.ts";
 import { type FlagSpecs, parseFlags } from "../lib/options/flags.ts";
-import {
-	type LabelDialect,
-	parseDialects,
-	parseTraefikSettings,
-	type TraefikSettings,
-} from "./mapping/labels/index.ts";
+import { type LabelDialect, parseDialects, parseTraefikSettings, type TraefikSettings } from "./importers/index.ts";
 import { type MetadataSpelling, metadataSpelling } from "./mapping/metadata.ts";
 import { type ContainerPattern, parsePattern } from "./mapping/selection.ts";
 import { parseSource, type SourceOption } from "./sources/source-option.ts";

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
+import { dockerAddress, parseNamedDockerAddresses } from "../lib/docker/address.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { dockerAddress, parseNamedDockerAddresses } from "./docker/address.ts";
 import type { Docker } from "./docker/docker.ts";
 import { connectDocker } from "./docker/events.ts";
 import { findHostAddressWarning } from "./docker/host-address-warning.ts";

@@ -16,7 +16,7 @@ const programs = {
 	"disco-template": "template/main.ts",
 	"disco-env": "envconsul/main.ts",
 	"gotext-engine": "template/gotmpl/engine-main.ts",
-	"disco-start": "images/main.ts",
+	"disco-start": "edge/main.ts",
 };
 /** Entry points of worker threads. The CommonJS packages bundled into them need the globals that `banner` defines. */
 const threads = {
@@ -131,8 +131,8 @@ await Promise.all(
 if (only.length === 0 || only.includes("compiled")) await storeCompiled();
 if (only.length === 0 && existsSync("client/index.ts")) {
 	rmSync("dist/client", { recursive: true, force: true, maxRetries: 5 });
-	// The client and the parts of lib/ that it imports are ES modules.
-	for (const dir of ["client", "lib"]) {
+	// The client and the parts of lib/ and protocol/ that it imports are ES modules.
+	for (const dir of ["client", "lib", "protocol"]) {
 		mkdirSync(`dist/${dir}`, { recursive: true });
 		write(`${dir}/package.json`, `${JSON.stringify({ type: "module" })}\n`);
 	}
@@ -150,7 +150,7 @@ if (process.stderr.isTTY) console.error(`built dist/ in ${Date.now() - started} 
 async function storeCompiled() {
 	const { outputFiles } = await build({
 		...minifiedScript,
-		entryPoints: ["lib/start/compile.ts"],
+		entryPoints: ["scripts/code-cache/compile.ts"],
 		outfile: "disco.compile.js",
 	});
 	write("disco.compile.js", outputFiles[0].text);
@@ -258,7 +258,7 @@ async function buildLauncher(main) {
 			contents: [
 				'import { runParts } from "./lib/start/parts.ts";',
 				`const run = (onCompiled) => runParts(__dirname, ${JSON.stringify(main)}, require, onCompiled);`,
-				// lib/start/compile.ts calls `run` itself.
+				// scripts/code-cache/compile.ts calls `run` itself.
 				`if (require.main === module) run(); else Object.assign(exports, { run, main: ${JSON.stringify(main)} });`,
 			].join("\n"),
 			resolveDir: ".",

@@ -35,7 +35,7 @@ it("pages link to files and headings that exist", () => {
 
 it("pages name source files that exist", () => {
 	const source =
-		/`((?:agent|cli|registrator|template|balancer|deploy|ui|envconsul|images|client|lib|scripts|test|bench|examples)\/[\w./-]+\.\w+)`/g;
+		/`((?:agent|cli|registrator|template|balancer|deploy|ui|envconsul|edge|protocol|status|client|lib|scripts|test|bench|examples)\/[\w./-]+\.\w+)`/g;
 	const missing = pages.flatMap((page) =>
 		[...readProse(page).matchAll(source)].flatMap(([, path = ""]) => (exists(path) ? [] : [`${page} names ${path}`])),
 	);

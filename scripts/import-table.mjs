@@ -8,9 +8,8 @@ const heading = "| directory | may import |\n|---|---|\n";
 
 /** Describes patterns in words, and returns directories unchanged. */
 const formatName = (name) => (name.includes("(?!") ? "every `agent` directory except `sim`" : `\`${name}\``);
-const table = Object.entries(rules).map(
-	([dir, allowed]) => `| \`${dir}\` | ${allowed.map(formatName).join(", ") || "nothing"} |\n`,
-);
+const formatNames = (names) => names.map(formatName).join(", ") || "nothing else";
+const table = Object.entries(rules).map(([dir, allowed]) => `| \`${dir}\` | ${formatNames(allowed)} |\n`);
 
 const start = text.indexOf(heading) + heading.length;
 const end = text.indexOf("\n\n", start) + 1;

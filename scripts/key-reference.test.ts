@@ -5,6 +5,7 @@ import { checkFields, keys } from "../agent/config/keys.ts";
 import { validateFragments } from "../agent/config/load-config.ts";
 import { createConfigReader } from "../agent/config/sources.ts";
 import { checkDefinitions } from "../agent/runtime/definitions.ts";
+import { routeSettings } from "../balancer/settings/settings.ts";
 import { parseCommandLine as parseEnvOptions } from "../envconsul/command-line.ts";
 import { buildConfig, mergeLayers } from "../envconsul/config.ts";
 import { configSchema } from "../envconsul/config-schema.ts";
@@ -14,7 +15,6 @@ import { parseFlags } from "../lib/options/flags.ts";
 import { parseConfigLayer } from "../template/config/file-schema.ts";
 import { optionSpecs } from "../template/config/flags.ts";
 import { loadConfigText } from "../template/config/index.ts";
-import { routeSettings } from "../template/config/routes.ts";
 import { entriesOf, namesIn, sectionOf } from "./reference-entries.ts";
 
 // The pages are the only source of their texts, because descriptions in the code would enlarge the programs.
@@ -158,10 +158,10 @@ describe.each(programs)("the keys of $name", (program) => {
 });
 
 it("the variables of disco-edge each have an entry, and there are no others", () => {
-	const sources = readdirSync("images")
-		.filter((name) => /^edge.*(?<!\.test)\.ts$/.test(name))
-		.map((name) => `images/${name}`)
-		.concat("lib/telemetry/destinations.ts", "balancer/command.ts");
+	const sources = readdirSync("edge")
+		.filter((name) => /(?<!\.test)\.ts$/.test(name) && name !== "all.ts")
+		.map((name) => `edge/${name}`)
+		.concat("protocol/telemetry/destinations.ts", "balancer/command.ts");
 
 	const variablesIn = (text: string) => text.match(/\bDISCO_\w*[A-Z\d]\b/g) ?? [];
 	/** The programs of the image set these for each other. */

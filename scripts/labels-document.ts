@@ -5,8 +5,8 @@
  *   node --import tsx scripts/labels-document.ts --check   fails if the document is not up to date (npm run lint)
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import type { Outcome, Row, Section } from "../registrator/mapping/labels/rows.ts";
-import { table } from "../registrator/mapping/labels/table.ts";
+import type { Outcome, Row, Section } from "../registrator/importers/rows.ts";
+import { table } from "../registrator/importers/table.ts";
 
 const document = "docs/migration/labels.md";
 const marker = "<!-- What follows is written by scripts/labels-document.ts. -->";

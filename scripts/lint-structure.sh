@@ -8,7 +8,8 @@ bin=node_modules/.bin
 source scripts/check.sh
 
 # Leave out tests, which may import any directory. dependency-cruiser still notices if other code imports a test.
-mapfile -t sources < <(find agent cli client lib registrator template balancer deploy ui envconsul images -name '*.ts' -o -name '*.tsx' |
+mapfile -t sources < <(find agent cli client lib registrator template balancer deploy ui envconsul edge protocol status \
+	-name '*.ts' -o -name '*.tsx' |
 	grep -vE '\.(test|sim|bench)\.ts$|/testing/|^(agent|balancer|deploy)/sim/')
 
 check "dead code and dependencies (knip)" "$bin/knip" --no-progress

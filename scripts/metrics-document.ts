@@ -5,9 +5,9 @@
  *   node --import tsx scripts/metrics-document.ts --check   fails if the document is not up to date (npm run lint)
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { agentMetrics } from "../agent/runtime/metrics/table.ts";
+import { agentMetrics } from "../agent/metrics/table.ts";
+import { edgeMetrics } from "../edge/metrics.ts";
 import { envMetrics } from "../envconsul/metrics.ts";
-import { edgeMetrics } from "../images/edge-metrics.ts";
 import { type MetricTable, processMetrics, prometheusName } from "../lib/metrics/index.ts";
 
 import { registratorMetrics } from "../registrator/report/metrics.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../client/index.ts";
-import type { RouteReport } from "../lib/api/index.ts";
+import type { RouteReport } from "../protocol/api/index.ts";
 import { ClusterAgent } from "../test/cluster/cluster.ts";
 import { eventually } from "../test/support/programs.ts";
 

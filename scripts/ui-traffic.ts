@@ -1,6 +1,6 @@
 // Sample data for the charts in the pictures of the web UI. The scene's balancers only announce routes, so they have no
 // history.
-import type { RequestLog, TrafficHistory, TrafficReport, TrafficSeries } from "../lib/api/index.ts";
+import type { RequestLog, TrafficHistory, TrafficReport, TrafficSeries } from "../protocol/api/index.ts";
 
 const minuteMs = 60_000;
 const minutes = Array.from({ length: 60 }, (_, minute) => minute);

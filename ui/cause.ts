@@ -1,4 +1,4 @@
-import { cannotConnectText } from "../lib/api/matched-texts.ts";
+import { cannotConnectText } from "../protocol/api/matched-texts.ts";
 
 /** Matches a connection error of a check or a balancer, such as `dial tcp 10.0.0.1:80: connect: connection refused`. */
 const connectionErrorPattern = new RegExp(`(?:^dial \\w+|${cannotConnectText}) (\\S+): (?:connect: )?(.+)`);

@@ -1,5 +1,5 @@
-import { severity as apiSeverity, type HealthCounts } from "../lib/api/index.ts";
-import { type CheckFacts, type InstanceState, stateOfChecks } from "../lib/api/instance-state.ts";
+import { severity as apiSeverity, type HealthCounts } from "../protocol/api/index.ts";
+import { type CheckFacts, type InstanceState, stateOfChecks } from "../protocol/api/instance-state.ts";
 
 /** The state of a check, an instance, a node, a service or a route. Only instances are `ejected`. */
 export type State = InstanceState;

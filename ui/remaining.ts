@@ -1,5 +1,5 @@
-import type { RouteReport } from "../lib/api/index.ts";
-import { isFailingTraffic } from "../lib/routes/incidents.ts";
+import type { RouteReport } from "../protocol/api/index.ts";
+import { isFailingTraffic } from "../protocol/routes/incidents.ts";
 import type { Instance } from "./api/agents.ts";
 
 /** What an action leaves of a service. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Problem, RouteReport } from "../lib/api/index.ts";
+import type { Problem, RouteReport } from "../protocol/api/index.ts";
 import { findFaults, withFaults } from "./service-faults.ts";
 
 const healthy = { state: "passing", health: "1 of 1 healthy" } as const;

@@ -1,5 +1,5 @@
-import type { Problem, RouteReport } from "../lib/api/index.ts";
-import { isFailingTraffic } from "../lib/routes/incidents.ts";
+import type { Problem, RouteReport } from "../protocol/api/index.ts";
+import { isFailingTraffic } from "../protocol/routes/incidents.ts";
 import { type State, severity } from "./health.ts";
 import type { ServiceState } from "./situation.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { BriefServiceSummary, MergedRoute } from "../lib/api/index.ts";
+import type { BriefServiceSummary, MergedRoute } from "../protocol/api/index.ts";
 import { buildRouteStates, buildServiceStates, stateInTotals } from "./situation.ts";
 
 const summary = (Name: string, InstancesPassing: number, InstancesCritical = 0) =>

@@ -1,6 +1,12 @@
-import type { AutopilotState, BriefServiceSummary, MergedRoute, Problem, TimelineEntry } from "../lib/api/index.ts";
-import type { Ejection } from "../lib/api/instance-state.ts";
-import { unknownCodes } from "../lib/api/problems.ts";
+import type {
+	AutopilotState,
+	BriefServiceSummary,
+	MergedRoute,
+	Problem,
+	TimelineEntry,
+} from "../protocol/api/index.ts";
+import type { Ejection } from "../protocol/api/instance-state.ts";
+import { unknownCodes } from "../protocol/api/problems.ts";
 import { type Counts, describeCounts, type State, stateOfCounts } from "./health.ts";
 
 // Derives the states of servers, services and routes from the agent's responses. All pages use these states, so that

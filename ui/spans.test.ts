@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { TimelineEntry } from "../lib/api/index.ts";
+import type { TimelineEntry } from "../protocol/api/index.ts";
 import { buildCells, buildSpans } from "./spans.ts";
 
 const minute = 60_000;

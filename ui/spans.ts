@@ -1,5 +1,5 @@
-import { stateOfCheck as stateOfStatus, type TimelineEntry } from "../lib/api/index.ts";
-import type { CheckFacts } from "../lib/api/instance-state.ts";
+import { stateOfCheck as stateOfStatus, type TimelineEntry } from "../protocol/api/index.ts";
+import type { CheckFacts } from "../protocol/api/instance-state.ts";
 import { type State, severity, stateOfCheck } from "./health.ts";
 import { isLoss } from "./situation.ts";
 

@@ -1,6 +1,6 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
 import { connectAttemptMs } from "../../lib/start/connect-attempts.ts";
 import type { TlsFiles } from "../../lib/tls/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import type { ProbePlan } from "../util/probe-plan.ts";
 
 export { type DockerPlan, outputSizeBytesDefault, type ProbePlan, type TlsPlan } from "../util/probe-plan.ts";

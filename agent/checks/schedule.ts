@@ -1,10 +1,10 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
 import { Backoff } from "../../lib/async/backoff.ts";
 import { untilLastTickMs } from "../../lib/env/aligned-timers.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
 import { createThresholdFilter } from "./schedule-threshold.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Identity } from "../security/identity/index.ts";
+import type { Identity } from "../enrollment/identity/index.ts";
 import { apiWithIdentity } from "./identity.ts";
 import type { Fragment } from "./keys.ts";
 import { clientAddresses, listenConfig } from "./listen.ts";

@@ -1,5 +1,5 @@
-import { checkOptions } from "../../lib/api/check-options.ts";
 import { type Decoder, fromPlainData, mapOf } from "../../lib/json/index.ts";
+import { checkOptions } from "../../protocol/api/check-options.ts";
 import {
 	addressFields,
 	type CheckFields,

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { ClusterStage } from "../../lib/api/index.ts";
-import type { Identity } from "../security/identity/index.ts";
+import type { ClusterStage } from "../../protocol/api/index.ts";
+import type { Identity } from "../enrollment/identity/index.ts";
 import { aclConfig } from "./acl.ts";
 import { aclWithIdentity, tlsWithIdentity, withIdentity } from "./identity.ts";
 import type { Fragment } from "./keys.ts";

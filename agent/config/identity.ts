@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { type ClusterStage, includesStage } from "../../lib/api/index.ts";
 import { isLoopbackIp } from "../../lib/net/loopback.ts";
-import { type Identity, readIdentity } from "../security/identity/index.ts";
+import { type ClusterStage, includesStage } from "../../protocol/api/index.ts";
+import { type Identity, readIdentity } from "../enrollment/identity/index.ts";
 import type { AclConfig } from "./acl.ts";
 import type { Fragment } from "./keys.ts";
 import { mergeFragments } from "./merge.ts";

@@ -8,7 +8,7 @@ import {
 import { DiscoError } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
-// The conventions of Consul's official image. They apply only if images/consul/ has set DISCO_IMAGE_COMMAND to the
+// The conventions of Consul's official image. They apply only if edge/consul/ has set DISCO_IMAGE_COMMAND to the
 // first word of the container's command: `agent` or `consul`.
 
 type Variables = Readonly<Record<string, string | undefined>>;

@@ -1,5 +1,5 @@
-import { checkOptions } from "../../lib/api/check-options.ts";
 import { type ConfigEntry, type Decoded, type Field, type Fields, field, invalidValue } from "../../lib/hcl/index.ts";
+import { checkOptions } from "../../protocol/api/check-options.ts";
 import { block, blocks } from "./nested-fields.ts";
 import {
 	bool,

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import type { InterfaceAddress } from "../../lib/address-templates/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { parseReceivers } from "../../lib/notify/receivers.ts";
 import { parseFlags } from "../../lib/options/flags.ts";
-import { readEdgeStart } from "../../lib/process/edge-start.ts";
-import type { Identity } from "../security/identity/index.ts";
+import { readEdgeStart } from "../../protocol/edge-start.ts";
+import { parseReceivers } from "../../status/notifications/receivers.ts";
+import type { Identity } from "../enrollment/identity/index.ts";
 import { aclConfig } from "./acl.ts";
 import { hostAddresses, parseSingleAddress } from "./addresses.ts";
 import { advertisedAddresses } from "./advertise.ts";

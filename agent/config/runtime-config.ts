@@ -1,8 +1,8 @@
 import type { LogFormat, LogLevel, ModuleLevels } from "../../lib/log/index.ts";
 import type { SocketPermissions } from "../../lib/node/index.ts";
-import type { Receiver } from "../../lib/notify/receivers.ts";
-import type { Destination } from "../../lib/telemetry/destinations.ts";
-import type { Identity } from "../security/identity/index.ts";
+import type { Destination } from "../../protocol/telemetry/destinations.ts";
+import type { Receiver } from "../../status/notifications/receivers.ts";
+import type { Identity } from "../enrollment/identity/index.ts";
 import type { AclConfig } from "./acl.ts";
 import type { BackupConfig } from "./backup.ts";
 import type { ClusterConfig } from "./cluster.ts";
@@ -92,7 +92,7 @@ export interface RuntimeConfig {
 	readonly datacenter: string;
 	readonly primaryDatacenter: string;
 	readonly bindAddress: string;
-	/** Whether this server bootstraps alone and names no address, key or other machine (agent/runtime/lone-server.ts). */
+	/** Whether this server bootstraps alone and names no address, key or other machine (agent/gossip/pool/lone-server.ts). */
 	readonly isConfiguredAlone: boolean;
 	readonly advertiseAddress: string;
 	readonly advertiseWanAddress: string;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Identity } from "../security/identity/index.ts";
+import type { Identity } from "../enrollment/identity/index.ts";
 import { loadAgentConfig } from "./load-config.ts";
 import { securityWarnings } from "./security-warnings.ts";
 

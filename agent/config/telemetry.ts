@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { type Destination, parseDestinations } from "../../lib/telemetry/destinations.ts";
+import { type Destination, parseDestinations } from "../../protocol/telemetry/destinations.ts";
 import type { Fragment } from "./keys.ts";
 import type { TelemetryConfig } from "./runtime-config.ts";
 

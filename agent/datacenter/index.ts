@@ -3,6 +3,17 @@
 export { type AgentPool, agentsEndpoints } from "./agent-actions.ts";
 export { createBlockingQueries } from "./blocking-query.ts";
 export { catalogEndpoints } from "./catalog.ts";
+export { coordinateEndpoints } from "./coordinate.ts";
+export { type EventAudience, eventEndpoints } from "./event.ts";
+export { healthEndpoints } from "./health.ts";
+export { internalEndpoints } from "./internal.ts";
+export { kvEndpoints } from "./kv.ts";
+export { createLockDelays } from "./lock-delays.ts";
+export { distanceSeconds, sortNear } from "./near.ts";
+export { autopilotDefaults, operatorEndpoints } from "./operator.ts";
+export { hiddenToken, queryEndpoints } from "./query.ts";
+export { sessionEndpoints } from "./session.ts";
+export { timelineEndpoints } from "./timeline.ts";
 export {
 	announcementBody,
 	announcementBytesMax,
@@ -18,16 +29,5 @@ export {
 	turnBody,
 	turnBytesMax,
 	turnWaitMs,
-} from "./consumers/index.ts";
-export { coordinateEndpoints } from "./coordinate.ts";
-export { type EventAudience, eventEndpoints } from "./event.ts";
-export { healthEndpoints } from "./health.ts";
-export { internalEndpoints } from "./internal.ts";
-export { kvEndpoints } from "./kv.ts";
-export { createLockDelays } from "./lock-delays.ts";
-export { distanceSeconds, sortNear } from "./near.ts";
-export { autopilotDefaults, operatorEndpoints } from "./operator.ts";
-export { hiddenToken, queryEndpoints } from "./query.ts";
-export { sessionEndpoints } from "./session.ts";
-export { timelineEndpoints } from "./timeline.ts";
+} from "./tools/index.ts";
 export { isReadOnlyTxn, txnEndpoints } from "./txn.ts";

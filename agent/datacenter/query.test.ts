@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { CheckStatus } from "../../lib/api/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import type { QuerySource } from "../endpoints/endpoints.ts";
 import type { PreparedQueryContent, QueryService } from "../state/index.ts";
 import {

@@ -1,6 +1,6 @@
-import type { Use } from "../../lib/api/index.ts";
 import type { Random } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Use } from "../../protocol/api/index.ts";
 import type { DnsConfig } from "../config/index.ts";
 import type { Endpoints, InstanceRecord, NodeRecord, ReadOptions } from "../endpoints/index.ts";
 import { otherServiceNames, type ServiceCandidate, unicodeName } from "./alternative-names.ts";

@@ -1,5 +1,5 @@
-import type { DnsAnswer, DnsAnswerRecord, DnsQuestionType } from "../../lib/api/index.ts";
 import { formatIpAddress } from "../../lib/net/ip-address.ts";
+import type { DnsAnswer, DnsAnswerRecord, DnsQuestionType } from "../../protocol/api/index.ts";
 import { type LookupContext, lookUp } from "./lookup.ts";
 import { matchZone } from "./name.ts";
 import { unlimitedRoom } from "./record-sizes.ts";

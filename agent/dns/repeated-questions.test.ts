@@ -2,7 +2,7 @@ import { type Answer, decode, encode } from "dns-packet";
 import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { ConsumerLog } from "../datacenter/consumers/index.ts";
+import { ConsumerLog } from "../datacenter/tools/index.ts";
 import { createResponder } from "./responder.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog } from "./testing/test-catalog.ts";

@@ -1,5 +1,5 @@
-import type { BriefNodeSummary, ServiceChanges } from "../../lib/api/index.ts";
 import type { MaybePromise } from "../../lib/async/in-slices.ts";
+import type { BriefNodeSummary, ServiceChanges } from "../../protocol/api/index.ts";
 import type {
 	AutopilotContent,
 	AutopilotRecord,
@@ -33,11 +33,11 @@ import type {
 } from "../state/index.ts";
 import type { AclEndpoints } from "./acl-endpoints.ts";
 import type { CatalogOverview } from "./catalog-overview.ts";
-import type { ConsumerEndpoints } from "./consumer-endpoints.ts";
 import type { EnrollmentEndpoints } from "./enrollment-endpoints.ts";
 import type { KvChange, KvChanged, KvChangeOptions, KvPage, KvPageOptions, KvPageQuestion } from "./kv-types.ts";
 import type { EndSignal, ReadOptions, Result, WriteOptions } from "./options.ts";
 import type { ServiceDigest } from "./summaries/index.ts";
+import type { ConsumerEndpoints } from "./tool-endpoints.ts";
 
 export type { EndSignal, ReadOptions, Result, WriteOptions };
 

@@ -1,5 +1,5 @@
-import type { ClusterStage } from "../../lib/api/index.ts";
-import type { Admission, BoundJoinRequest } from "../security/identity/index.ts";
+import type { ClusterStage } from "../../protocol/api/index.ts";
+import type { Admission, BoundJoinRequest } from "../enrollment/identity/index.ts";
 import type { AdmissionRecord, AgentKind, JoinTokenRecord } from "../state/index.ts";
 import type { ReadOptions, Result, WriteOptions } from "./options.ts";
 

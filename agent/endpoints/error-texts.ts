@@ -1,5 +1,5 @@
-import { noLeaderText } from "../../lib/api/matched-texts.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { noLeaderText } from "../../protocol/api/matched-texts.ts";
 
 /** Returns the error for a datacenter with no known servers. */
 export function datacenterUnknown(datacenter: string): DiscoError {

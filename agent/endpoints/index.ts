@@ -61,7 +61,6 @@ export { policyMessage, roleMessage, tokenMessage, toRoleInput, toTokenInput } f
 export { formatActionCommand } from "./agent-command.ts";
 export { CallEnd } from "./call-end.ts";
 export { createOverviewCounter, type HealthCount } from "./catalog-overview.ts";
-export type { ConsumerEndpoints } from "./consumer-endpoints.ts";
 export { createSingleDatacenter, type Datacenters } from "./datacenters.ts";
 export type {
 	AgentAction,
@@ -150,3 +149,4 @@ export { createSelections, type Selections } from "./selections.ts";
 export type { Server } from "./server.ts";
 export { createSingleServerPool, lastPeerError, requireDataFormat, type ServerPool } from "./server-pool.ts";
 export { nodeDigests, type ServiceDigest, serviceDigests } from "./summaries/index.ts";
+export type { ConsumerEndpoints } from "./tool-endpoints.ts";

@@ -1,8 +1,8 @@
-import { isMaintenanceCheck } from "../../lib/api/maintenance.ts";
 import { inSlices } from "../../lib/async/in-slices.ts";
 import { withoutPause } from "../../lib/async/steps.ts";
-import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import { isMaintenanceCheck } from "../../protocol/api/maintenance.ts";
+import { unconfirmedPrefix } from "../../protocol/catalog/container-instances.ts";
 import { type CheckRecord, foldCase, type InstanceRecord, type StateStore } from "../state/index.ts";
 
 /**

@@ -5,7 +5,7 @@
  *
  * `wire/` encodes and decodes messages (checked against test/vectors). `swim/` maintains the membership (rules in
  * `members.ts`, probes in `prober.ts`, streams in `stream-exchange.ts`). `serf/` adds tags, events and queries on top,
- * and `coordinate/` estimates round-trip times. `agent/runtime/pool` makes the agent a member.
+ * and `coordinate/` estimates round-trip times. `agent/gossip/pool` makes the agent a member.
  *
  * The clock, random source and network are always injected, so agent/sim can run whole pools from one seed
  * (`npm run sim -- gossip`). test/gossip runs pools together with real Serf agents, and docs/internals/gossip.md has

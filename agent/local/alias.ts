@@ -1,4 +1,4 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 
 /** The fields of a followed check that an alias check needs. */
 export interface FollowedCheck {

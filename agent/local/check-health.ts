@@ -1,8 +1,8 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
-import { awaitsFirstResult } from "../../lib/api/instance-state.ts";
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
+import { awaitsFirstResult } from "../../protocol/api/instance-state.ts";
 import { type CheckContent, isNoResultMark, noResultMark } from "../endpoints/index.ts";
 import { outputSizeBytesDefault } from "../util/probe-plan.ts";
 import { type AliasCheckOptions, createAliasChecks } from "./alias-checks.ts";

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import type { CheckStatus } from "../../lib/api/index.ts";
 import { FakeClock, FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { createLogger, silentLogger } from "../../lib/log/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import { type CheckContent, type Endpoints, isStarting, type ServiceContent } from "../endpoints/index.ts";
 import { createStateMachine } from "../fsm/index.ts";
 import { MemoryLog } from "../raft/index.ts";

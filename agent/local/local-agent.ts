@@ -1,4 +1,4 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import type { CheckPlan, Source } from "../registration/index.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { containerAddressTag } from "../../lib/catalog/container-instances.ts";
+import { containerAddressTag } from "../../protocol/catalog/container-instances.ts";
 import type { Endpoints, InstanceRecord } from "../endpoints/index.ts";
 import { type Askers, withOwnContainers } from "./own-containers.ts";
 

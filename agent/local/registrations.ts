@@ -1,5 +1,5 @@
-import { isDrainReason } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { isDrainReason } from "../../protocol/api/index.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { type CheckPlan, inheritedServiceFields, maintenanceId, type Source } from "../registration/index.ts";
 import type { CatalogSync } from "./catalog-sync.ts";

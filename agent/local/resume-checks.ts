@@ -1,5 +1,5 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import type { CheckHealth } from "./check-health.ts";
 import type { LocalCheck } from "./local-agent.ts";
 import type { TtlState } from "./stored-records.ts";

@@ -1,4 +1,4 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import { checkKinds } from "../registration/index.ts";
 import { emptyCheck, recordContent, serviceMsgpack } from "../structs/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";

@@ -3,7 +3,7 @@ import {
 	isOwnedContainer,
 	unconfirmedCheck,
 	unconfirmedPrefix,
-} from "../../lib/catalog/container-instances.ts";
+} from "../../protocol/catalog/container-instances.ts";
 import type { ServiceContent } from "../endpoints/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 import { createMaintenancePlan } from "./maintenance.ts";

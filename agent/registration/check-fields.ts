@@ -1,4 +1,3 @@
-import { type CheckOptions, checkOptions } from "../../lib/api/check-options.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import {
@@ -16,6 +15,7 @@ import {
 	text,
 	withSchema,
 } from "../../lib/json/index.ts";
+import { type CheckOptions, checkOptions } from "../../protocol/api/check-options.ts";
 
 type OptionName = keyof CheckOptions;
 /** The names of the check options that have this type, such as "duration". */

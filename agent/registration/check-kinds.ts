@@ -1,4 +1,4 @@
-import type { CheckOptions } from "../../lib/api/check-options.ts";
+import type { CheckOptions } from "../../protocol/api/check-options.ts";
 
 export interface CheckKind {
 	/** The options that select this kind: a check is of this kind if any of them is set. */

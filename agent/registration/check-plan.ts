@@ -1,7 +1,7 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import type { CheckContent, ServiceContent } from "../state/index.ts";
 import { emptyCheck } from "../structs/index.ts";
 import { outputSizeBytesDefault, type ProbePlan } from "../util/probe-plan.ts";

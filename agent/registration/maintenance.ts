@@ -1,4 +1,4 @@
-import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
+import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../protocol/api/index.ts";
 import type { CheckContent, ServiceContent } from "../state/index.ts";
 import { emptyCheck } from "../structs/index.ts";
 import { inheritedServiceFields } from "./check-plan.ts";

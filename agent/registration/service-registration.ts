@@ -1,6 +1,6 @@
-import { findMetaProblem } from "../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
+import { findMetaProblem } from "../../protocol/catalog/service-meta.ts";
 import type { ServiceContent } from "../state/index.ts";
 import { type CheckFields, isEmptyCheck } from "./check-fields.ts";
 import { buildCheckPlan, type CheckPlan } from "./check-plan.ts";

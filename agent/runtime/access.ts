@@ -15,8 +15,8 @@ import {
 	switchEndpoints,
 } from "../security/authorization/index.ts";
 import type { UseLog } from "../security/policy/index.ts";
+import { cacheHashes, primaryPermissions, withServerRecoveryToken } from "../security/tokens/index.ts";
 import type { StateStore } from "../state/index.ts";
-import { cacheHashes, primaryPermissions, withServerRecoveryToken } from "./credentials/index.ts";
 
 /** A server's access control. */
 export interface Access {

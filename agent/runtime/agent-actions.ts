@@ -3,8 +3,8 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { AgentPool } from "../datacenter/index.ts";
 import type { AgentsEndpoints, PendingAction } from "../endpoints/index.ts";
+import type { LanPool } from "../gossip/pool/index.ts";
 import type { AgentTokens, LocalAgent } from "../local/index.ts";
-import type { LanPool } from "./pool/index.ts";
 
 // An action is a request to an agent, such as enabling maintenance mode or deregistering a service, that was made at
 // another agent. The leader queues it and notifies the target by gossip. The target then fetches the action, performs

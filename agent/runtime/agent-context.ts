@@ -4,10 +4,10 @@ import type { Metrics } from "../../lib/metrics/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { ConsumerLog } from "../datacenter/index.ts";
 import type { AgentTokens } from "../local/index.ts";
+import type { AgentMetricName } from "../metrics/index.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
 import type { Closer } from "./closers.ts";
-import type { AgentMetricName } from "./metrics/index.ts";
 
 /** The context that all startup steps share. */
 export interface AgentContext {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Tool } from "../../lib/api/index.ts";
 import { FakeClock } from "../../lib/env/testing/fake-clock.ts";
+import type { Tool } from "../../protocol/api/index.ts";
 import { announceJoining } from "./announce-joining.ts";
 
 it.each([

@@ -1,6 +1,6 @@
-import type { Tool } from "../../lib/api/index.ts";
-import { arrivalMsMax, awaitsArrival, joiningTag } from "../../lib/api/verdict/planned/arrivals.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import type { Tool } from "../../protocol/api/index.ts";
+import { arrivalMsMax, awaitsArrival, joiningTag } from "../../status/planned/arrivals.ts";
 
 const pollMs = 1_000;
 /** The other machines need a moment longer for their links to this one. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { FakeClock, FakeDisk } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { checkHandoverFile, unwatchedChecksFile } from "../../lib/process/edge-start.ts";
+import { checkHandoverFile, unwatchedChecksFile } from "../../protocol/edge-start.ts";
 import type { LocalCheck } from "../local/index.ts";
 import { type HandoverDependencies, noHandover, readHandover, startCheckHandover } from "./check-handover.ts";
 

@@ -1,11 +1,11 @@
 import { join } from "node:path";
-import type { CheckStatus } from "../../lib/api/index.ts";
 import { InOrder } from "../../lib/async/in-order.ts";
-import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Clock, Disk, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { checkHandoverFile, type EdgeStart, unwatchedChecksFile } from "../../lib/process/edge-start.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
+import { unconfirmedPrefix } from "../../protocol/catalog/container-instances.ts";
+import { checkHandoverFile, type EdgeStart, unwatchedChecksFile } from "../../protocol/edge-start.ts";
 import type { PreviousRun, RunningLocalAgent } from "../local/index.ts";
 
 // An agent that knows nothing about its checks and containers treats them as critical, which takes healthy instances

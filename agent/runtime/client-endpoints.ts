@@ -3,14 +3,13 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { AclConfig, RuntimeConfig } from "../config/index.ts";
 import { type EventAudience, eventEndpoints } from "../datacenter/index.ts";
 import { type UserEvent, type WriteOptions, withAclSwitch } from "../endpoints/index.ts";
+import { aliveServers, encodeUserEvent, type LanPool, serversInDatacenter } from "../gossip/pool/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import { createForwardingEndpoints, type ForwardingEndpoints } from "../rpc/index.ts";
 import { guardEvents, permissionsOrAnonymous } from "../security/authorization/index.ts";
 import { allowAll, createPermissionsObserver, type PermissionsSource, type UseLog } from "../security/policy/index.ts";
+import { createClientPermissions, withRecoveryToken } from "../security/tokens/index.ts";
 import { observesUses } from "./access.ts";
-import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
-import { createClientPermissions, withRecoveryToken } from "./credentials/index.ts";
-import { encodeUserEvent, type LanPool } from "./pool/index.ts";
 
 /** The options for reading a token. Any server may reply, even while the datacenter has no leader. */
 const tokenReadOptions = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;

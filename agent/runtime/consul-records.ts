@@ -1,5 +1,5 @@
-import { isMaintenanceCheck } from "../../lib/api/index.ts";
 import { fromPlainData } from "../../lib/json/index.ts";
+import { isMaintenanceCheck } from "../../protocol/api/index.ts";
 import type { ForeignRecords } from "../local/index.ts";
 import {
 	buildServiceRegistration,

@@ -5,7 +5,7 @@ import { memoizeByObject } from "../../lib/collections/memoize.ts";
 import type { Address, Clock } from "../../lib/env/index.ts";
 import { errorCode } from "../../lib/errors.ts";
 import { createBridgeCheck } from "../../lib/node/bridges.ts";
-import { forContainersError, readForContainers } from "../../lib/node/for-containers.ts";
+import { forContainersError, readForContainers } from "../../protocol/for-containers.ts";
 import { type DnsConfig, parseRecursor } from "../config/index.ts";
 import { createDnsServer, type DnsServerDependencies } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";

@@ -4,9 +4,8 @@ import { hostPort } from "../../lib/net/ip-address.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { Coordinate } from "../endpoints/index.ts";
 import type { Coordinate as GossipCoordinate } from "../gossip/index.ts";
+import { type LanPool, serversInAllDatacenters } from "../gossip/pool/index.ts";
 import { createDatacenterEndpoints, type DatacenterEndpoints, type WanServer } from "../rpc/index.ts";
-import { serversInAllDatacenters } from "./cluster/index.ts";
-import type { LanPool } from "./pool/index.ts";
 
 /**
  * Opens the connections to other datacenters, whose servers are found in the WAN pool. Without that pool, this server

@@ -3,10 +3,10 @@ import { type Activity, type Clock, pause } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
-import { externalNode } from "../../lib/routes/keys.ts";
+import { externalNode } from "../../protocol/routes/keys.ts";
 import { type ProbePlan, tcpCheck } from "../checks/index.ts";
 import type { Endpoints, ReadOptions, ServiceContent } from "../endpoints/index.ts";
-import { serfHealth } from "./node-entry.ts";
+import { serfHealth } from "../gossip/pool/index.ts";
 
 const intervalMs = 5_000;
 const concurrentProbesMax = 64;

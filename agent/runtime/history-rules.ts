@@ -3,7 +3,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { defaultHistoryRules, type RuntimeConfig } from "../config/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
-import type { StateEngine } from "./cluster/index.ts";
+import type { StateEngine } from "../leader/index.ts";
 
 /**
  * Writes the KV history rules (`kv_history`), which say how many revisions of which keys to keep, to the state whenever

@@ -1,13 +1,13 @@
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints, Endpoints } from "../endpoints/index.ts";
+import { enrollmentSettings, removedNodes } from "../enrollment/credentials/index.ts";
+import { encodeUserEvent } from "../gossip/pool/index.ts";
+import type { CommonClock } from "../leader/index.ts";
+import { timeWrites } from "../metrics/index.ts";
 import { createKeyringEndpoint } from "../rpc/index.ts";
 import type { AclSettings } from "../security/authorization/index.ts";
 import { aclSettings } from "./acl-settings.ts";
 import { agentPool } from "./agent-actions.ts";
-import type { CommonClock } from "./cluster/index.ts";
-import { enrollmentSettings, removedNodes } from "./credentials/index.ts";
-import { timeWrites } from "./metrics/index.ts";
-import { encodeUserEvent } from "./pool/index.ts";
 import { protectServices } from "./protect-services.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { createServerEndpoints } from "./server-endpoints.ts";

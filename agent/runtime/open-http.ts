@@ -5,29 +5,30 @@ import { fileURLToPath } from "node:url";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { DnsServer } from "../dns/index.ts";
+import type { RpcTls } from "../enrollment/credentials/index.ts";
+import { aliveServers, serversInDatacenter } from "../gossip/pool/index.ts";
 import {
 	type ComputeVerdict,
 	createHttpServer,
 	type HttpListenAddress,
 	type HttpServerOptions,
 } from "../http/index.ts";
+import { dependsOnOthers } from "../leader/index.ts";
 import type { LocalAgent } from "../local/index.ts";
+import { metricFilter } from "../metrics/index.ts";
 import type { ServerPermissions } from "../security/authorization/index.ts";
 import { allowAll } from "../security/policy/index.ts";
+import { countProblems, createIncidentRecorder, createJudge } from "../status/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { AgentShutdown } from "./agent-shutdown.ts";
 import { openAudit } from "./audit/index.ts";
-import { aliveServers, dependsOnOthers, serversInDatacenter } from "./cluster/index.ts";
+import { clusterActions } from "./cluster-actions.ts";
 import { containerHttpAddresses } from "./container-listeners.ts";
-import { clusterActions } from "./credentials/stages/index.ts";
 import { startHandlers } from "./handlers.ts";
 import { httpConfig } from "./listening.ts";
-import { metricFilter } from "./metrics/index.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 import { createOwnKeysReader } from "./own-keys.ts";
-import type { RpcTls } from "./rpc-tls.ts";
 import { selfBody } from "./self.ts";
-import { countProblems, createIncidentRecorder, createJudge } from "./verdict/index.ts";
 
 /** The parts of the agent that the HTTP API uses. */
 export interface HttpDependencies {
@@ -56,7 +57,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 	// The notifier records its delivery failures here, and the cluster's status includes them.
 	const notifyFailures = new Map<string, string>();
 	const computeVerdict = openVerdict(context, deps, () => [...notifyFailures.values()]);
-	const notifyModule = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
+	const notifyModule = config.notify.length === 0 ? undefined : await import("./notify.ts");
 
 	const server = createHttpServer({
 		config: Object.assign(

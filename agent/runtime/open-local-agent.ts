@@ -1,8 +1,9 @@
 import { uptime } from "node:os";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import { readEdgeStart } from "../../lib/process/edge-start.ts";
+import { readEdgeStart } from "../../protocol/edge-start.ts";
 import { compatProbes, createCheckSchedule, probes, probesWithAgentTls } from "../checks/index.ts";
+import { consulService, nodeIdentity, serfHealth } from "../gossip/pool/index.ts";
 import {
 	type CheckRunner,
 	createDiskStore,
@@ -18,7 +19,6 @@ import { type HandoverDependencies, noHandover, readHandover, startCheckHandover
 import { waitAtMost } from "./closers.ts";
 import { consulRecords } from "./consul-records.ts";
 import { applyDefinitions } from "./definitions.ts";
-import { consulService, nodeIdentity, serfHealth } from "./node-entry.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
 /** Limits how long startup waits for the node's first registration. */

@@ -1,7 +1,7 @@
 import { anonymousToken } from "../security/policy/index.ts";
+import type { OwnKeysReader } from "../status/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
-import type { OwnKeysReader } from "./verdict/index.ts";
 
 /**
  * Creates the reader. A server reads its state directly, without a token. A client agent with ACLs enabled needs a

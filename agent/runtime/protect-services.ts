@@ -3,9 +3,9 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import { createProtection, type Endpoints, type Protection } from "../endpoints/index.ts";
+import type { StateEngine } from "../leader/index.ts";
+import type { AgentMetricName } from "../metrics/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
-import type { StateEngine } from "./cluster/index.ts";
-import type { AgentMetricName } from "./metrics/index.ts";
 
 /** The user event that the leader fires when the protection of a service starts or stops. */
 const eventName = "disco-protect";

@@ -6,10 +6,8 @@ import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import { openDataDir, recoverNodeId, requireNotGivenUp } from "../data-directory/index.ts";
 import { readStoredServers, type Server } from "../raft/index.ts";
-import { openDataDir } from "./data-directory.ts";
-import { requireNotGivenUp } from "./given-up.ts";
-import { recoverNodeId } from "./lost-node-id.ts";
 
 const connectMsMax = 3_000;
 

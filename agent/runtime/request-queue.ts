@@ -1,8 +1,8 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
+import type { AgentMetricName } from "../metrics/index.ts";
 import { FairQueue } from "../util/fair-queue/index.ts";
-import type { AgentMetricName } from "./metrics/index.ts";
 
 /** Minimum time between two log lines about rejected requests. */
 const logEveryMs = 10_000;

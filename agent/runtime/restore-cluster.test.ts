@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";
 import { withLostNodesFailed } from "./restore-cluster.ts";
 

@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { asObject, parseObject } from "../../lib/json/json-object.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { encodeSnapshot } from "../fsm/index.ts";
+import { serfHealth } from "../gossip/pool/index.ts";
 import { beginWithState } from "../raft/index.ts";
 import type { SnapshotContent } from "../snapshot/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";
-import { serfHealth } from "./node-entry.ts";
 
 /**
  * Initializes the first server of a new cluster from a snapshot, before its first start. Anything left by an

@@ -1,12 +1,12 @@
 import { arch, cpus, platform } from "node:os";
-import { ownAddresses } from "../../lib/api/verdict/machine/addresses.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { apiVersion, version } from "../../lib/version.ts";
+import { ownAddresses } from "../../status/machine/addresses.ts";
 import { deniesByDefault, type RuntimeConfig } from "../config/index.ts";
 import type { EtcdStats } from "../etcd/index.ts";
+import { nodeMeta } from "../gossip/pool/index.ts";
 import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
 import type { LogState } from "../raft/index.ts";
-import { nodeMeta } from "./node-entry.ts";
 
 const addressesAtStart = ownAddresses();
 /** Read on first use and only once, because `cpus` reads several files for each CPU. */

@@ -1,4 +1,3 @@
-import type { Trace } from "../../lib/api/index.ts";
 import {
 	buildMetricFamilies,
 	buildZeroFamilies,
@@ -6,10 +5,11 @@ import {
 	processReadings,
 	reportToFamilies,
 } from "../../lib/metrics/index.ts";
-import { destinationsFromEnvironment } from "../../lib/telemetry/destinations.ts";
-import { startTelemetry } from "../../lib/telemetry/start.ts";
+import type { Trace } from "../../protocol/api/index.ts";
+import { destinationsFromEnvironment } from "../../protocol/telemetry/destinations.ts";
+import { startTelemetry } from "../../protocol/telemetry/start.ts";
+import { metricFilter } from "../metrics/index.ts";
 import type { AgentContext } from "./agent-context.ts";
-import { metricFilter } from "./metrics/index.ts";
 
 /**
  * Starts sending the agent's metrics to the configured StatsD, DogStatsD and OTLP receivers. Returns a function that
@@ -58,7 +58,7 @@ export function createTraceExporter({
 
 	let send: ((traces: readonly Trace[]) => Promise<void>) | undefined;
 	return async (traces) => {
-		send ??= (await import("../../lib/telemetry/index.ts")).createTraceSender(destinations, deps);
+		send ??= (await import("../../protocol/telemetry/index.ts")).createTraceSender(destinations, deps);
 		await send(traces);
 	};
 }

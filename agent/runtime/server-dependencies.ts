@@ -1,20 +1,20 @@
-import type { Trace } from "../../lib/api/index.ts";
 import type { Activity, Clock, Network, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
+import type { Trace } from "../../protocol/api/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { EventAudience } from "../datacenter/index.ts";
 import type { GuardedEndpoints, UserEvent } from "../endpoints/index.ts";
+import type { RpcTls } from "../enrollment/credentials/index.ts";
+import type { LanPool } from "../gossip/pool/index.ts";
+import type { Cluster, StateEngine } from "../leader/index.ts";
 import type { AgentTokens } from "../local/index.ts";
+import type { AgentMetricName } from "../metrics/index.ts";
 import type { DatacenterEndpoints } from "../rpc/index.ts";
 import type { UseLog } from "../security/policy/index.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
 import type { Capacity } from "./capacity/index.ts";
-import type { Cluster, StateEngine } from "./cluster/index.ts";
-import type { AgentMetricName } from "./metrics/index.ts";
-import type { LanPool } from "./pool/index.ts";
-import type { RpcTls } from "./rpc-tls.ts";
 
 /** Everything that a server needs from the rest of the agent. */
 export interface ServerDependencies {

@@ -39,13 +39,13 @@ import {
 	type UserEvent,
 	type WriteOptions,
 } from "../endpoints/index.ts";
+import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../enrollment/server/index.ts";
 import { type Command, type CommandResult, encodeCommand, type StateQuota } from "../fsm/index.ts";
+import type { WriteTimer } from "../metrics/index.ts";
 import { entrySizeBytesMax, type LogState, paced, type ReplicatedLog } from "../raft/index.ts";
 import { type AclSettings, aclEndpoints } from "../security/authorization/index.ts";
-import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../security/enrollment/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
-import type { WriteTimer } from "./metrics/index.ts";
 
 interface ServerEndpointsOptions {
 	readonly store: StateStore;

@@ -1,11 +1,11 @@
 import type { Listener } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Explain, GuardedEndpoints } from "../endpoints/index.ts";
+import { currentSealKey, removedIds, serveJoin } from "../enrollment/credentials/index.ts";
 import { responseFilters } from "../http/index.ts";
+import { countServedCalls } from "../metrics/index.ts";
 import { createServedMethods, type GrpcService, listenOnServerPort, serveSnapshots } from "../rpc/index.ts";
 import type { Access } from "./access.ts";
-import { currentSealKey, removedIds, serveJoin } from "./credentials/index.ts";
-import { countServedCalls } from "./metrics/index.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 
 interface PortServices {

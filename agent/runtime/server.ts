@@ -5,8 +5,19 @@ import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
 import { readMemoryLimits } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import { recordGivenUp, recordKnownLog, requireLog, requireNotGivenUp } from "../data-directory/index.ts";
 import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endpoints/index.ts";
+import {
+	addManagementToken,
+	followCa,
+	followRemovals,
+	handLeadershipToSigner,
+	initializeClusterState,
+} from "../enrollment/credentials/index.ts";
 import { encodeCommand } from "../fsm/index.ts";
+import { aliveServers, isLoneServer, type LanPool, loneServerHost, loneServerText } from "../gossip/pool/index.ts";
+import { type Cluster, type CommonClock, createCommonClock, openCluster, type StateEngine } from "../leader/index.ts";
+import { registerServerGauges, traceChanges } from "../metrics/index.ts";
 import type { Server } from "../raft/index.ts";
 import { callServer, createForwardingEndpoints, createGrpcService, methods, routeToDatacenters } from "../rpc/index.ts";
 import { remoteTokenMapper, type ServerPermissions } from "../security/authorization/index.ts";
@@ -15,26 +26,10 @@ import { openAccess, type ReplaceableAccess } from "./access.ts";
 import { waitForAclIndex } from "./acl-settings.ts";
 import { guardMemory, watchCapacity } from "./capacity/index.ts";
 import { waitAtMost } from "./closers.ts";
-import {
-	aliveServers,
-	type Cluster,
-	type CommonClock,
-	createCommonClock,
-	openCluster,
-	type StateEngine,
-} from "./cluster/index.ts";
-import { addManagementToken, followCa, followRemovals, initializeClusterState } from "./credentials/index.ts";
-import { handLeadershipToSigner } from "./credentials/stages/hand-leadership-to-signer.ts";
 import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
-import { recordGivenUp, requireNotGivenUp } from "./given-up.ts";
 import { applyHistoryRules } from "./history-rules.ts";
-import { recordKnownLog } from "./known-etcd-log.ts";
 import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
-import { isLoneServer, loneServerHost, loneServerText } from "./lone-server.ts";
-import { requireLog } from "./lost-log.ts";
-import { registerServerGauges, traceChanges } from "./metrics/index.ts";
-import type { LanPool } from "./pool/index.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { openServerPort } from "./server-port.ts";
 import { openEngine } from "./state-engine.ts";

@@ -6,13 +6,13 @@ import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeDisk, nodeRandom, sha256 } from "../../lib/node/index.ts";
 import { readMemoryLimits } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import { readKnownLog } from "../data-directory/index.ts";
 import { createStateMachine } from "../fsm/index.ts";
+import { createEtcdEngine, createRaftEngine, type StateEngine } from "../leader/index.ts";
 import { MemoryLog, type Peer } from "../raft/index.ts";
 import { StateStore } from "../state/index.ts";
 import { logBudgetBytes } from "./capacity/budget.ts";
 import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
-import { createEtcdEngine, createRaftEngine, type StateEngine } from "./cluster/index.ts";
-import { readKnownLog } from "./known-etcd-log.ts";
 
 /** Schedules the next group of blocking queries to wake, after pending I/O has been handled. */
 const wakeSlices = (slice: () => void) => void setImmediate(slice);

@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
-import { Serf, serfSettings, swimPresets } from "../gossip/index.ts";
 import {
 	followIncarnations,
 	type IncarnationChoice,
 	incarnationTags,
 	readIncarnation,
 	withoutOtherIncarnations,
-} from "../security/identity/index.ts";
+} from "../enrollment/identity/index.ts";
+import { Serf, serfSettings, swimPresets } from "../gossip/index.ts";
 import { Simulation } from "./index.ts";
 
 const port = 8301;

@@ -1,4 +1,4 @@
-import type { ClusterStage } from "../../lib/api/index.ts";
+import type { ClusterStage } from "../../protocol/api/index.ts";
 import type { Indexed } from "./records.ts";
 
 /** The key that signs the certificates of a cluster's agents. */

@@ -1,4 +1,4 @@
-import type { CheckStatus } from "../../lib/api/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 
 /**
  * The indexes that most stored records have. `createIndex` is the log index of the write that created the record, and

@@ -1,4 +1,4 @@
-import { awaitsFirstResult } from "../../lib/api/instance-state.ts";
+import { awaitsFirstResult } from "../../protocol/api/instance-state.ts";
 import type { CheckContent } from "./records.ts";
 
 /**

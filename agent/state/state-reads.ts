@@ -1,5 +1,5 @@
-import type { ServiceChanges } from "../../lib/api/index.ts";
 import type { Steps } from "../../lib/async/steps.ts";
+import type { ServiceChanges } from "../../protocol/api/index.ts";
 import type { AclTables } from "./acl/tables.ts";
 import { catalogUsage } from "./catalog/usage.ts";
 import type { EnrollmentTable } from "./enrollment-table.ts";

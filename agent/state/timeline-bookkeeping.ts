@@ -1,5 +1,5 @@
-import { balancerSessionSuffix, deploySessionPrefix } from "../../lib/api/matched-texts.ts";
-import { routeKeys } from "../../lib/routes/keys.ts";
+import { balancerSessionSuffix, deploySessionPrefix } from "../../protocol/api/matched-texts.ts";
+import { routeKeys } from "../../protocol/routes/keys.ts";
 import type { ChangeRecord, TimelineQuery } from "./timeline-records.ts";
 
 /** Returns whether disco itself has created a session, such as "DNS records of disco's balancers". */

@@ -1,4 +1,4 @@
-import { isMaintenanceCheck } from "../../lib/api/index.ts";
+import { isMaintenanceCheck } from "../../protocol/api/index.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord, SessionRecord } from "./records.ts";
 import { isStarting } from "./starting-checks.ts";
 import type { Change } from "./timeline.ts";

@@ -1,6 +1,6 @@
-import type { TimelineKind } from "../../lib/api/index.ts";
+import type { TimelineKind } from "../../protocol/api/index.ts";
 
-/** One change to the state. `lib/api/timeline.ts` describes the fields. */
+/** One change to the state. `protocol/api/timeline.ts` describes the fields. */
 export interface ChangeRecord {
 	readonly index: number;
 	/** Position among the changes of the same write. */

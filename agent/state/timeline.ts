@@ -1,5 +1,5 @@
-import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
-import { parseIncidentKey } from "../../lib/routes/incidents.ts";
+import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
+import { parseIncidentKey } from "../../protocol/routes/incidents.ts";
 import { foldCase } from "./byte-order.ts";
 import type { WriteOrigin } from "./records.ts";
 import { isBookkeeping, selectsBookkeeping } from "./timeline-bookkeeping.ts";

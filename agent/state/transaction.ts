@@ -1,5 +1,5 @@
-import { findMetaProblem } from "../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { findMetaProblem } from "../../protocol/catalog/service-meta.ts";
 import { foldCase } from "./byte-order.ts";
 import { deregister, ensureCheck, ensureService, register } from "./catalog/writes.ts";
 import type {

@@ -1,5 +1,5 @@
-import type { HealthCheck } from "../../lib/api/index.ts";
 import type { Decoder } from "../../lib/json/index.ts";
+import type { HealthCheck } from "../../protocol/api/index.ts";
 import type { CheckContent, CheckRecord, Indexed } from "../state/index.ts";
 import { definition } from "./check-definition.ts";
 import { defineFields, type Form, field, matchApiType, unused } from "./fields.ts";

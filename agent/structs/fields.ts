@@ -133,7 +133,7 @@ type ResponseFieldNames<Table extends Fields> = {
 
 /**
  * Returns a function that returns a field table unchanged. The call fails to compile unless the table has the same
- * field names as `Response`, the type that clients use for this response (`lib/api`).
+ * field names as `Response`, the type that clients use for this response (`protocol/api`).
  */
 export function matchApiType<Response>() {
 	return <Table extends Fields>(

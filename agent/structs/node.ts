@@ -1,5 +1,5 @@
-import type { NodeRecord as ApiNode } from "../../lib/api/index.ts";
 import { readConverted } from "../../lib/msgpack/index.ts";
+import type { NodeRecord as ApiNode } from "../../protocol/api/index.ts";
 import type { Locality, NodeRecord } from "../state/index.ts";
 import { defineFields, field, matchApiType, optional, unused } from "./fields.ts";
 import { indexFields, recordForm, text, textMap } from "./forms.ts";

@@ -1,6 +1,6 @@
-import type { ServiceRecord as ApiService } from "../../lib/api/index.ts";
 import { encodeJson, isZero } from "../../lib/json/index.ts";
 import { bool, type Codec, readConverted, type Value } from "../../lib/msgpack/index.ts";
+import type { ServiceRecord as ApiService } from "../../protocol/api/index.ts";
 import type { Indexed, MeshFields, ServiceAddress, ServiceContent, ServicePort, StringMap } from "../state/index.ts";
 import { defineFields, type Form, field, matchApiType, optional, plainForm, unused } from "./fields.ts";
 import { boolean, indexFields, integer, mapForm, recordForm, recordsForm, text, textMap, texts } from "./forms.ts";

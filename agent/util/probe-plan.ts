@@ -1,4 +1,4 @@
-import type { CheckOptions } from "../../lib/api/check-options.ts";
+import type { CheckOptions } from "../../protocol/api/check-options.ts";
 
 /**
  * The default maximum size of a check's output in bytes, if neither the check nor the agent sets one

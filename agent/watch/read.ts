@@ -1,5 +1,5 @@
 import type { Client, ReadOptions, ReadResult } from "../../client/index.ts";
-import type { CheckStatus } from "../../lib/api/index.ts";
+import type { CheckStatus } from "../../protocol/api/index.ts";
 import type { WatchDefinition } from "./definition.ts";
 
 /**

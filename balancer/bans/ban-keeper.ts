@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { kvBytes } from "../../client/index.ts";
-import type { KvPair, ToolProblem } from "../../lib/api/index.ts";
 import { type Activity, pause } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { writeFileAtomic } from "../../lib/node/index.ts";
-import { parseBans, routeKeys } from "../../lib/routes/index.ts";
 import { quoteShort } from "../../lib/text/index.ts";
+import type { KvPair, ToolProblem } from "../../protocol/api/index.ts";
+import { parseBans, routeKeys } from "../../protocol/routes/index.ts";
 import { commandRefusedError } from "../../template/haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type FollowContext, followQuery } from "../sources/following.ts";

@@ -1,4 +1,4 @@
-import { type Bans, formatBans, parseBans } from "../../lib/routes/index.ts";
+import { type Bans, formatBans, parseBans } from "../../protocol/routes/index.ts";
 
 /**
  * The bans that are stored under one KV key. They are kept as text with one `NETWORK END` line per ban, which takes a

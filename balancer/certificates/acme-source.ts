@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
-import { orderingText } from "../../lib/routes/incidents.ts";
-import { acmeDirectories } from "../../template/config/index.ts";
+import { orderingText } from "../../protocol/routes/incidents.ts";
+import { acmeDirectories } from "../settings/index.ts";
 import type { Orderer, orderProblem } from "./acme/index.ts";
 import { type LocalCopies, type OrderedCertificate, shortHash } from "./copies.ts";
 import type { ImportedCertificates } from "./imported.ts";

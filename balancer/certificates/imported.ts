@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { asNumber, asString, parseObject } from "../../lib/json/json-object.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { wildcardForHost } from "../../lib/routes/index.ts";
+import { wildcardForHost } from "../../protocol/routes/index.ts";
 import { LocalCopies, shortHash } from "./copies.ts";
 import { certificateNames } from "./pair.ts";
 import type { Secret } from "./secret.ts";

@@ -1,7 +1,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
 import type { Clock } from "../../lib/env/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
 import { createCertificate, keyId } from "../../lib/x509/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import type { SharedKey } from "./copies.ts";
 import { localDomains } from "./local-names.ts";
 import { privateKeyText } from "./pair.ts";

@@ -3,7 +3,7 @@
  * renew them as usual, within the rate limits.
  */
 
-import { wildcardForHost } from "../../lib/routes/index.ts";
+import { wildcardForHost } from "../../protocol/routes/index.ts";
 import { parseHostRecord } from "./order-records.ts";
 import { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";

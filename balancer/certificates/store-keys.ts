@@ -1,4 +1,4 @@
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 
 const watched = `${routeKeys.state}tls/`;
 

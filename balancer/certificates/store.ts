@@ -1,7 +1,7 @@
 import { kvText, type TxnKvOperation, watch } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type JsonObject, parseObject } from "../../lib/json/json-object.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies } from "./types.ts";
 

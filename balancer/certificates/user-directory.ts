@@ -4,7 +4,7 @@ import { inSlices } from "../../lib/async/in-slices.ts";
 import type { Steps } from "../../lib/async/steps.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { readBytesSync } from "../../lib/node/index.ts";
-import { wildcardForHost } from "../../lib/routes/index.ts";
+import { wildcardForHost } from "../../protocol/routes/index.ts";
 import { type PemFile, parsePemFile } from "./pem-file.ts";
 import type { CertificateDependencies } from "./types.ts";
 import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Caller } from "../../lib/catalog/container-instances.ts";
+import type { Caller } from "../../protocol/catalog/container-instances.ts";
 import { claimFor, routeFor } from "../routes/testing/claims.ts";
 import type { Route } from "../routes/types.ts";
 import { computeAccess } from "./callers.ts";

@@ -1,6 +1,6 @@
-import type { Caller } from "../../lib/catalog/container-instances.ts";
 import { groupBy } from "../../lib/collections/group-by.ts";
-import { routeAddressText } from "../../lib/routes/index.ts";
+import type { Caller } from "../../protocol/catalog/container-instances.ts";
+import { routeAddressText } from "../../protocol/routes/index.ts";
 import type { Route } from "../routes/types.ts";
 
 /** Describes which containers on this machine ("callers") may use which routes with internal names. */

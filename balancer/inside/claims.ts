@@ -1,4 +1,4 @@
-import { projectKey } from "../../lib/catalog/container-instances.ts";
+import { projectKey } from "../../protocol/catalog/container-instances.ts";
 import type { Claim } from "../routes/labels.ts";
 
 /** The scope of a container that is not in a Compose project. */

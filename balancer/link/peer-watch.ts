@@ -1,6 +1,6 @@
-import type { ToolProblem } from "../../lib/api/index.ts";
 import { type Clock, pause, untilNextTickMs } from "../../lib/env/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
+import type { ToolProblem } from "../../protocol/api/index.ts";
 import type { LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
 import { type LinkFailure, LinkProbe } from "./probe.ts";

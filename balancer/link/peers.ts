@@ -1,8 +1,8 @@
 import { kvBytes, type WatchQuery } from "../../client/index.ts";
-import type { NodeRecord } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import type { NodeRecord } from "../../protocol/api/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import type { Secret } from "../certificates/secret.ts";
 import { type FollowContext, followQuery } from "../sources/following.ts";
 import type { LinkCertificate } from "./identity.ts";

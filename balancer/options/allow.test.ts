@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { namedNetworks } from "../../lib/routes/index.ts";
+import { namedNetworks } from "../../protocol/routes/index.ts";
 import { allow } from "./allow.ts";
 import { emptyContext } from "./option.ts";
 

@@ -1,5 +1,5 @@
-import { namedNetworks, parseNetwork } from "../../lib/routes/index.ts";
 import { quoteShort } from "../../lib/text/index.ts";
+import { namedNetworks, parseNetwork } from "../../protocol/routes/index.ts";
 import { sliceOf, stringType, structType } from "../../template/gotmpl/index.ts";
 import template from "./allow.ctmpl";
 import type { RouteOption } from "./option.ts";

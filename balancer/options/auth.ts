@@ -1,4 +1,4 @@
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { sliceOf } from "../../template/gotmpl/index.ts";
 import template from "./auth.ctmpl";
 import { isHtpasswdHash } from "./auth-users.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isHarmlessOption } from "../../lib/routes/protection.ts";
+import { isHarmlessOption } from "../../protocol/routes/protection.ts";
 import { allOptions } from "./list.ts";
 
 it("templates without routes treat exactly the options that refuse something as a protection", () => {

@@ -1,4 +1,4 @@
-import { parseRouteAddress } from "../../lib/routes/index.ts";
+import { parseRouteAddress } from "../../protocol/routes/index.ts";
 import type { RouteOption } from "./option.ts";
 import { invalidValue, parseList } from "./values.ts";
 

@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { loadConfigText, routesConfig, type TemplateConfig } from "../../template/config/index.ts";
+import { loadConfigText, type TemplateConfig } from "../../template/config/index.ts";
 import { createPacer } from "../../template/runner/index.ts";
 import { loadTemplate } from "../../template/units/load-template.ts";
+import { routesConfig } from "../settings/settings.ts";
 import { builtInTemplate } from "./built-in.ts";
 import { routeRecord } from "./route-record.ts";
 import { balancerRecord } from "./template-data.ts";

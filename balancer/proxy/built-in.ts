@@ -1,4 +1,3 @@
-import type { RoutesConfig } from "../../template/config/index.ts";
 import inside from "../inside/inside.ctmpl";
 import link from "../link/link.ctmpl";
 import linkLua from "../link/link.lua";
@@ -9,6 +8,7 @@ import h2c from "../options/h2c.lua";
 import hold from "../options/hold.lua";
 import { allOptions } from "../options/list.ts";
 import passwords from "../passwords/passwords.lua";
+import type { RoutesConfig } from "../settings/index.ts";
 import accessLog from "./access-log.ctmpl";
 import awaitEntry from "./await-entry.lua";
 import bans from "./bans.ctmpl";

@@ -1,4 +1,4 @@
-import { wildcardForHost } from "../../lib/routes/index.ts";
+import { wildcardForHost } from "../../protocol/routes/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 
 type ByName = ReadonlyMap<string, HostCertificate>;

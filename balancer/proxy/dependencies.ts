@@ -1,8 +1,7 @@
-import type { HaproxyClient } from "../../lib/haproxy/index.ts";
-import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { type HaproxyClient, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { listeningFailure } from "../../lib/node/listening-failure.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
 import type { BalancerDependencies } from "../dependencies.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import { createConfigChecker } from "./file-check.ts";
 import { type ProxyFiles, RouteFiles } from "./files.ts";
 

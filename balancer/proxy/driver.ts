@@ -1,8 +1,7 @@
 import { pause } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { HaproxyMaster, isNotListening } from "../../lib/haproxy/index.ts";
-import { logEvents } from "../../lib/tools/log-events.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import { logEvents } from "../../protocol/tools/log-events.ts";
 import {
 	backendCountersCommand,
 	createTarget,
@@ -12,6 +11,7 @@ import {
 	type Target,
 	type TargetStatus,
 } from "../../template/haproxy/index.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import { BackendGoals } from "./backend-goals.ts";
 import { backendNumber } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
+import type { RoutesConfig } from "../settings/settings.ts";
 import { createConfigChecker } from "./file-check.ts";
 
 const environment = { PATH: "/bin" };

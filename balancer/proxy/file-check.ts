@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import { builtIns } from "./built-in.ts";
 
 const timeoutMs = 60_000;

@@ -5,9 +5,9 @@ import { dirname, join, relative, sep } from "node:path";
 import { inSlices } from "../../lib/async/in-slices.ts";
 import type { Steps } from "../../lib/async/steps.ts";
 import { makeDirs, nodeClock, writeFileAtomic } from "../../lib/node/index.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
 import { mapText } from "../../template/haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import { certificateEntries, nameInFilter } from "./certificate-entries.ts";
 
 /** Returns the paths in a balancer's data directory. Everything in `run` is rewritten on each start. */

@@ -1,11 +1,11 @@
-import type { ToolProblem } from "../../lib/api/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { configRejectedError } from "../../lib/haproxy/index.ts";
-import { routeAddressText } from "../../lib/routes/index.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import type { ToolProblem } from "../../protocol/api/index.ts";
+import { routeAddressText } from "../../protocol/routes/index.ts";
 import { type BoundPorts, parseBoundPorts } from "../../template/haproxy/index.ts";
 import type { ProxyProcess } from "../../template/program/balancer-plugin.ts";
 import type { RunnerTemplate, Template } from "../../template/runner/index.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import { builtIns, builtInTemplate } from "./built-in.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";

@@ -1,5 +1,5 @@
 import { memoizeByObject } from "../../lib/collections/memoize.ts";
-import type { RouteAddress } from "../../lib/routes/index.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
 import { ownTokenPrefixes } from "../certificates/index.ts";
 import { addCallerEntries } from "../inside/entries.ts";
 import { isProtected } from "../options/list.ts";

@@ -1,4 +1,4 @@
-import { routeAddressText } from "../../lib/routes/index.ts";
+import { routeAddressText } from "../../protocol/routes/index.ts";
 import { sectionText } from "../../template/haproxy/index.ts";
 import { isGrpcServer } from "../options/grpc-servers.ts";
 import { allOptions, isProtected, optionsIn, type RouteOptions } from "../options/list.ts";

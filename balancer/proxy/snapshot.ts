@@ -1,4 +1,4 @@
-import type { RouteAddress } from "../../lib/routes/index.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
 import { takesRequests } from "../../template/haproxy/index.ts";
 import type { CertificateState } from "../certificates/index.ts";
 import type { InternalNamesState } from "../inside/inside.ts";

@@ -1,12 +1,12 @@
 import { hash } from "node:crypto";
 import { join } from "node:path";
 import { memoizeByObject } from "../../lib/collections/memoize.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
 import { sectionText } from "../../template/haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 import type { Deliveries } from "../link/servers.ts";
 import { isHtpasswdHash, slowHashesIn } from "../options/auth-users.ts";
 import { privateDomains } from "../routes/private-names.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import type { MachineState } from "../sources/machine.ts";
 import { readPartialDir } from "../sources/partials.ts";
 import { plainBackendName, type RouteBackend } from "./backends.ts";

@@ -1,6 +1,6 @@
-import { routesConfig } from "../../template/config/index.ts";
 import * as go from "../../template/gotmpl/index.ts";
 import { allOptions } from "../options/list.ts";
+import { routesConfig } from "../settings/index.ts";
 import { routeRecord } from "./route-record.ts";
 import { balancerRecord, type RoutesRecord } from "./template-data.ts";
 

@@ -1,4 +1,4 @@
-import type { RecordLedger } from "../../lib/routes/dns-records.ts";
+import type { RecordLedger } from "../../protocol/routes/dns-records.ts";
 
 /** How long an address stays in DNS after its balancer has stopped serving. */
 const removalDelayMs = 15_000;

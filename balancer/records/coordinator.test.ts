@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nodeClock } from "../../lib/node/index.ts";
-import { recordKeys } from "../../lib/routes/dns-records.ts";
+import { recordKeys } from "../../protocol/routes/dns-records.ts";
 import { startEmbeddedAgent } from "../../test/support/embedded-agent.ts";
 import { RecordCoordinator } from "./coordinator.ts";
 

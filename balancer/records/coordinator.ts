@@ -1,10 +1,10 @@
 import { isIP } from "node:net";
 import { type Client, kvText } from "../../client/index.ts";
-import { balancerSessionSuffix } from "../../lib/api/matched-texts.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { asList, parseObject } from "../../lib/json/json-object.ts";
-import { parseLedger, type RecordLedger, recordKeys } from "../../lib/routes/dns-records.ts";
+import { balancerSessionSuffix } from "../../protocol/api/matched-texts.ts";
+import { parseLedger, type RecordLedger, recordKeys } from "../../protocol/routes/dns-records.ts";
 import type { OfferedAddresses } from "./address-choice.ts";
 
 const sessionRequest = {

@@ -1,12 +1,12 @@
 import { Resolver } from "node:dns/promises";
 import type { Client } from "../../client/index.ts";
-import type { ToolProblem } from "../../lib/api/index.ts";
 import { pause } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import type { ToolProblem } from "../../protocol/api/index.ts";
 import { openProvider } from "../dns/providers.ts";
 import { ProviderVariables } from "../dns/variables.ts";
 import type { RouteTable } from "../routes/types.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import { AddressChoice } from "./address-choice.ts";
 import { type CoordinatorView, RecordCoordinator } from "./coordinator.ts";
 import { requiredNames } from "./names.ts";

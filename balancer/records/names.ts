@@ -1,4 +1,4 @@
-import type { RouteAddress } from "../../lib/routes/index.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
 import { withParents } from "../dns/host-records.ts";
 import { isWithin } from "../dns/provider.ts";
 

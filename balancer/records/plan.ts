@@ -1,4 +1,4 @@
-import type { RecordLedger } from "../../lib/routes/dns-records.ts";
+import type { RecordLedger } from "../../protocol/routes/dns-records.ts";
 import { type HostChange, type HostRecords, markName, markPrefix } from "../dns/host-records.ts";
 import type { DnsRecord } from "../dns/message.ts";
 import { isIpv4 } from "./address-choice.ts";

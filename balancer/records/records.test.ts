@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { nodeClock } from "../../lib/node/index.ts";
-import { parseRouteAddress } from "../../lib/routes/index.ts";
-import { routesConfig } from "../../template/config/index.ts";
+import { parseRouteAddress } from "../../protocol/routes/index.ts";
 import { DnsError } from "../dns/provider.ts";
+import { routesConfig } from "../settings/settings.ts";
 import { AddressChoice } from "./address-choice.ts";
 import { type RecordNeed, requiredNames } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";

@@ -1,7 +1,7 @@
-import type { ToolProblem } from "../../lib/api/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { RecordLedger } from "../../lib/routes/dns-records.ts";
+import type { ToolProblem } from "../../protocol/api/index.ts";
+import type { RecordLedger } from "../../protocol/routes/dns-records.ts";
 import { type HostChange, type HostProvider, markName, withParents } from "../dns/host-records.ts";
 import type { DnsRecord } from "../dns/message.ts";
 import { DnsError, type DnsProvider } from "../dns/provider.ts";

@@ -1,6 +1,6 @@
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { memoizeByObject } from "../../lib/collections/memoize.ts";
-import { routeAddressText } from "../../lib/routes/index.ts";
+import { routeAddressText } from "../../protocol/routes/index.ts";
 import { isProtected } from "../options/list.ts";
 import { isPrivate } from "../routes/private-names.ts";
 import type { Route, RouteTable } from "../routes/types.ts";

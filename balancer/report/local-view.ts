@@ -5,7 +5,7 @@ import type { Activity } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { writeFileAtomic } from "../../lib/node/index.ts";
-import { type LocalRoutes, localRoutesFile } from "../../lib/routes/local-routes.ts";
+import { type LocalRoutes, localRoutesFile } from "../../protocol/routes/local-routes.ts";
 
 const pollMs = 2_000;
 

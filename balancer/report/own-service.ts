@@ -7,7 +7,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 
 type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;
 

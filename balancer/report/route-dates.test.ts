@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { RouteReport } from "../../lib/api/index.ts";
+import type { RouteReport } from "../../protocol/api/index.ts";
 import { noTraffic } from "../traffic/tally.ts";
 import { RouteDates } from "./route-dates.ts";
 

@@ -1,4 +1,4 @@
-import type { RouteReport, RouteTraffic } from "../../lib/api/index.ts";
+import type { RouteReport, RouteTraffic } from "../../protocol/api/index.ts";
 import { noTraffic } from "../traffic/tally.ts";
 
 /** A broken site can send 4xx responses too, so it takes this many of them to show that a route serves. */

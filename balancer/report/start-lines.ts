@@ -1,5 +1,5 @@
-import type { RouteReport } from "../../lib/api/index.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import type { RouteReport } from "../../protocol/api/index.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 
 const certificateSources = { file: "from your files", local: "from the local CA", acme: "from ACME" } as const;
 

@@ -1,5 +1,5 @@
-import type { BalancerLog } from "../../lib/api/index.ts";
-import { routeAddressText } from "../../lib/routes/index.ts";
+import type { BalancerLog } from "../../protocol/api/index.ts";
+import { routeAddressText } from "../../protocol/routes/index.ts";
 import { backendNumber, serverSuffix } from "../proxy/backends.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { shortInstanceName } from "../routes/instance.ts";

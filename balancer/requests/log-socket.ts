@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { chmodSync, renameSync, statSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { dirname, join } from "node:path";
-import { loggedRequestsMax } from "../../lib/api/index.ts";
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { loggedRequestsMax } from "../../protocol/api/index.ts";
 
 /** Limits the CPU time that a flood of failing requests can cost the balancer. The newest lines are kept. */
 const linesPerSecondMax = 2_000;

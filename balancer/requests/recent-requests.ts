@@ -1,5 +1,5 @@
-import { type BalancerLog, type BalancerQuestion, loggedRequestsMax } from "../../lib/api/index.ts";
-import { parseRouteAddress, wildcardForHost } from "../../lib/routes/index.ts";
+import { type BalancerLog, type BalancerQuestion, loggedRequestsMax } from "../../protocol/api/index.ts";
+import { parseRouteAddress, wildcardForHost } from "../../protocol/routes/index.ts";
 import type { RequestRecord } from "./describe.ts";
 
 /** The agent rejects responses larger than 1 MiB. */

@@ -2,8 +2,8 @@
  * Decides which containers may get requests, based on the records of `disco deploy` (docs/internals/deploy.md). Nothing
  * in this file does I/O.
  */
-import type { Gates } from "../../lib/catalog/deployments.ts";
-import { type RouteAddress, routeAddressText } from "../../lib/routes/index.ts";
+import type { Gates } from "../../protocol/catalog/deployments.ts";
+import { type RouteAddress, routeAddressText } from "../../protocol/routes/index.ts";
 
 /** A container's role in a deployment. */
 export interface Gate {

@@ -2,8 +2,8 @@
  * In Traefik, a forward auth service sees the path as changed by earlier middlewares. In disco, forward auth always
  * runs before the path is changed. This file makes up for the difference in routes that were translated from Traefik.
  */
-import type { RouteAddress } from "../../lib/routes/index.ts";
-import { isTranslated, orderMarks } from "../../lib/routes/translated-routers.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
+import { isTranslated, orderMarks } from "../../protocol/routes/translated-routers.ts";
 import type { RouteOptions } from "../options/list.ts";
 import { union } from "../options/values.ts";
 import type { Claim } from "./labels.ts";

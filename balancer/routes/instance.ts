@@ -1,6 +1,6 @@
-import type { ServiceEntry } from "../../lib/api/index.ts";
-import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
-import { replacementReason } from "../../lib/catalog/deployments.ts";
+import type { ServiceEntry } from "../../protocol/api/index.ts";
+import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../protocol/catalog/container-instances.ts";
+import { replacementReason } from "../../protocol/catalog/deployments.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../template/dependencies/index.ts";
 import type { Gate } from "./deployment-gates.ts";
 
@@ -95,4 +95,4 @@ export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "I
 	return `${container ?? ID}@${Node}`;
 }
 
-export { shortInstanceName } from "../../lib/catalog/instance-name.ts";
+export { shortInstanceName } from "../../protocol/catalog/instance-name.ts";

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../lib/routes/index.ts";
-import { orderMetaKey } from "../../lib/routes/translated-routers.ts";
 import { showInvisible } from "../../lib/text/index.ts";
+import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../protocol/routes/index.ts";
+import { orderMetaKey } from "../../protocol/routes/translated-routers.ts";
 import type { RouteOptions } from "../options/list.ts";
 import { findOption, parseOptions, type RouteLabels } from "../options/parse.ts";
 import { parseList } from "../options/values.ts";

@@ -1,5 +1,5 @@
 /** Finds a request's route the same way as HAProxy's map lookup, for `disco routes URL` and the request log. */
-import { type RouteAddress, wildcardForHost } from "../../lib/routes/index.ts";
+import { type RouteAddress, wildcardForHost } from "../../protocol/routes/index.ts";
 import { routeMapKey } from "./table.ts";
 
 /**

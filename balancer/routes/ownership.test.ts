@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseRouteAddress, type RouteAddress } from "../../lib/routes/index.ts";
+import { parseRouteAddress, type RouteAddress } from "../../protocol/routes/index.ts";
 import type { RouteOptions } from "../options/list.ts";
 import type { RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";

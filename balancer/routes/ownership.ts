@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { parseRouteAddress, type RouteAddress, wildcardForHost } from "../../lib/routes/index.ts";
+import { parseRouteAddress, type RouteAddress, wildcardForHost } from "../../protocol/routes/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "./instance.ts";
 import type { Claim } from "./labels.ts";

@@ -3,7 +3,7 @@
 // stays the primary even while it is stopped. After its removal, only an instance that never stood by can follow it.
 
 import { isDeepStrictEqual } from "node:util";
-import { containerKey } from "../../lib/catalog/container-instances.ts";
+import { containerKey } from "../../protocol/catalog/container-instances.ts";
 import { instanceName, type RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 import type { Owner, Primary, Route } from "./types.ts";

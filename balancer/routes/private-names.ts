@@ -1,7 +1,7 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { ipNetworks } from "../../lib/net/ip-networks.ts";
-import { namedNetworks } from "../../lib/routes/index.ts";
-import { privateDomains } from "../../lib/routes/protection.ts";
+import { namedNetworks } from "../../protocol/routes/index.ts";
+import { privateDomains } from "../../protocol/routes/protection.ts";
 import type { Route } from "./types.ts";
 
 export { privateDomains };

@@ -5,7 +5,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
+import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
 import { allOptions, optionsIn, type RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 import { isPrivate } from "./private-names.ts";

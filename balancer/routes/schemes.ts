@@ -1,5 +1,5 @@
-import type { RouteAddress } from "../../lib/routes/index.ts";
-import { plainHttpWarning, redirectedHttpWarning } from "../../lib/routes/translated-routers.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
+import { plainHttpWarning, redirectedHttpWarning } from "../../protocol/routes/translated-routers.ts";
 import { type Claim, withWarning } from "./labels.ts";
 import { placeName } from "./ownership.ts";
 import { routersBehind } from "./traefik-origins.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Gates } from "../../lib/catalog/deployments.ts";
+import type { Gates } from "../../protocol/catalog/deployments.ts";
 import { takesRequests } from "../../template/haproxy/index.ts";
 import { buildBackend } from "../proxy/backends.ts";
 import { DeploymentGates } from "../sources/gates.ts";

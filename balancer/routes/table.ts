@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { externalNode, type RouteAddress, routeAddressText } from "../../lib/routes/index.ts";
+import { externalNode, type RouteAddress, routeAddressText } from "../../protocol/routes/index.ts";
 import type { RouteOptions } from "../options/list.ts";
 import { checkClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";

@@ -1,4 +1,4 @@
-import { isTranslated, notEnabledMetaKey } from "../../lib/routes/translated-routers.ts";
+import { isTranslated, notEnabledMetaKey } from "../../protocol/routes/translated-routers.ts";
 import type { RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 

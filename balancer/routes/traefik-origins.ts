@@ -1,9 +1,9 @@
 // Finds the Traefik routers that a claim was translated from. The registrator stores them in the instance's Meta. Each
 // router has a list of matches, which are the host and path combinations in its rule.
 
-import type { RouteAddress } from "../../lib/routes/index.ts";
-import { isStartPage, routePath } from "../../lib/routes/router-comparison.ts";
-import { parseRoutersMeta, type Router, type RouterMatch } from "../../lib/routes/translated-routers.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
+import { isStartPage, routePath } from "../../protocol/routes/router-comparison.ts";
+import { parseRoutersMeta, type Router, type RouterMatch } from "../../protocol/routes/translated-routers.ts";
 import type { RouteInstance } from "./instance.ts";
 
 interface ClaimedAddress {

@@ -1,9 +1,9 @@
 import { RE2JSException } from "re2js";
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import { type RouteAddress, wildcardForHost } from "../../lib/routes/index.ts";
-import { compareRouters, disabledByRouterText } from "../../lib/routes/router-comparison.ts";
-import type { Router, RouterMatch } from "../../lib/routes/translated-routers.ts";
 import { compileRe2 } from "../../lib/text/re2.ts";
+import { type RouteAddress, wildcardForHost } from "../../protocol/routes/index.ts";
+import { compareRouters, disabledByRouterText } from "../../protocol/routes/router-comparison.ts";
+import type { Router, RouterMatch } from "../../protocol/routes/translated-routers.ts";
 import { type Claim, withWarning } from "./labels.ts";
 import { blockingReservation } from "./ownership.ts";
 import { instanceRouters, isMatchForAddress, routersBehind, withPathsBelow } from "./traefik-origins.ts";

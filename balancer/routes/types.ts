@@ -1,4 +1,4 @@
-import type { RouteAddress } from "../../lib/routes/index.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
 import type { UserList } from "../options/auth-users.ts";
 import type { RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";

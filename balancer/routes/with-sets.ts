@@ -1,4 +1,4 @@
-import type { RouteAddress } from "../../lib/routes/index.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
 import { allOptions, type RouteOptions } from "../options/list.ts";
 import { defaultSet, type OptionSet, parseSet } from "../options/sets.ts";
 import { withForwardAuthOrder } from "./forward-auth-order.ts";

@@ -1,8 +1,7 @@
-import type { ContainerService } from "../../lib/catalog/container-instances.ts";
 import { Activity, type Clock, pause } from "../../lib/env/index.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
-import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
-import { routesConfig } from "../../template/config/index.ts";
+import type { ContainerService } from "../../protocol/catalog/container-instances.ts";
+import { edgeBalancerDir } from "../../protocol/routes/local-routes.ts";
 import type { Dependency } from "../../template/dependencies/index.ts";
 import { extractStructure } from "../../template/haproxy/index.ts";
 import type { ProxyProcess } from "../../template/program/balancer-plugin.ts";
@@ -15,6 +14,7 @@ import { Reconciler } from "../reconcile.ts";
 import { type Claim, parseClaims } from "../routes/labels.ts";
 import { backendNumbersByKey } from "../routes/table.ts";
 import type { RouteTable } from "../routes/types.ts";
+import { routesConfig } from "../settings/settings.ts";
 import { faultyClient } from "./faulty-client.ts";
 import { render, simulatedFiles } from "./files.ts";
 import type { World } from "./world.ts";

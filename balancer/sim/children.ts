@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
-import type { Child } from "../../images/child.ts";
+import type { Child } from "../../edge/child.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import type { FromBalancer, ToBalancer } from "../../lib/process/edge-start.ts";
+import type { FromBalancer, ToBalancer } from "../../protocol/edge-start.ts";
 import { Balancer, type Stored } from "./balancer.ts";
 import type { World } from "./world.ts";
 
@@ -47,7 +47,7 @@ export class AgentProcess extends SimulatedChild {
 	}
 }
 
-/** A `Balancer` with its end of the IPC channel (lib/process/edge-start.ts). */
+/** A `Balancer` with its end of the IPC channel (protocol/edge-start.ts). */
 export class BalancerProcess extends SimulatedChild {
 	readonly balancer: Balancer;
 	/** Whether process 1 has reported that this balancer controls HAProxy. */

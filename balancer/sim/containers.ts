@@ -1,4 +1,4 @@
-import type { ContainerService } from "../../lib/catalog/container-instances.ts";
+import type { ContainerService } from "../../protocol/catalog/container-instances.ts";
 import type { World } from "./world.ts";
 
 /** A site has an address, and may protect one path below it. */

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { type HaproxySystem, nodeHaproxySystem } from "../../images/haproxy/system.ts";
+import { type HaproxySystem, nodeHaproxySystem } from "../../edge/haproxy/system.ts";
 import { errorCode } from "../../lib/errors.ts";
 import { HaproxyClient, HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";

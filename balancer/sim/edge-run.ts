@@ -1,9 +1,9 @@
 import { once } from "node:events";
-import type { Processes } from "../../images/child.ts";
-import { EdgeContainer } from "../../images/edge-container.ts";
-import type { EdgeSettings } from "../../images/edge-settings.ts";
-import type { AgentQueries, EdgeSystem } from "../../images/edge-system.ts";
-import type { HaproxySystem } from "../../images/haproxy/system.ts";
+import type { Processes } from "../../edge/child.ts";
+import { EdgeContainer } from "../../edge/container.ts";
+import type { HaproxySystem } from "../../edge/haproxy/system.ts";
+import type { EdgeSettings } from "../../edge/settings.ts";
+import type { AgentQueries, EdgeSystem } from "../../edge/system.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { AgentProcess, BalancerProcess } from "./children.ts";

@@ -1,5 +1,5 @@
-import { clusterFile } from "../../images/edge-agent.ts";
-import type { ContainerService } from "../../lib/catalog/container-instances.ts";
+import { clusterFile } from "../../edge/agent.ts";
+import type { ContainerService } from "../../protocol/catalog/container-instances.ts";
 import type { Balancer, Stored } from "./balancer.ts";
 import type { BalancerProcess } from "./children.ts";
 import { EdgeRun } from "./edge-run.ts";

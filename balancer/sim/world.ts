@@ -1,6 +1,6 @@
 import type { Random } from "../../lib/env/index.ts";
 import { between, FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
-import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
+import { edgeBalancerDir } from "../../protocol/routes/local-routes.ts";
 import type { Excuse } from "../../test/support/excuses.ts";
 import { routePaths } from "../proxy/files.ts";
 import type { Disk } from "./model/disk.ts";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReadResult, WatchQuery } from "../../client/index.ts";
-import type { ServiceEntry } from "../../lib/api/index.ts";
+import type { ServiceEntry } from "../../protocol/api/index.ts";
 import { EmptyHold } from "../../template/haproxy/index.ts";
 import { type RouteInstance, toRouteInstance } from "../routes/instance.ts";
 import { type Claim, parseClaims } from "../routes/labels.ts";

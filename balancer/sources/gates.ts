@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { kvText, type WatchQuery } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
-import { containerKey } from "../../lib/catalog/container-instances.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
+import { containerKey } from "../../protocol/catalog/container-instances.ts";
 import {
 	deploymentKeysMax,
 	deploymentPrefix,
@@ -9,7 +9,7 @@ import {
 	parseDeploymentKey,
 	parseProgress,
 	withoutHolds,
-} from "../../lib/catalog/deployments.ts";
+} from "../../protocol/catalog/deployments.ts";
 import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { type FollowContext, followQuery } from "./following.ts";

@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
-import type { ToolProblem } from "../../lib/api/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { listeningFailure } from "../../lib/node/listening-failure.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import type { ToolProblem } from "../../protocol/api/index.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 
 /** Selects the balancer's ports: those for HTTP and HTTPS, those for TCP routes, or both. */
 export type PortKind = "web" | "tcp" | "all";

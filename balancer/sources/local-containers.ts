@@ -1,5 +1,5 @@
-import type { ContainerService, LocalContainers } from "../../lib/catalog/container-instances.ts";
-import { sendToParent, waitForParentMessage } from "../../lib/process/edge-start.ts";
+import type { ContainerService, LocalContainers } from "../../protocol/catalog/container-instances.ts";
+import { sendToParent, waitForParentMessage } from "../../protocol/edge-start.ts";
 
 /** The containers on this machine, by service ID. */
 export interface LocalView extends Omit<LocalContainers, "services"> {

@@ -1,12 +1,12 @@
 import { fstatSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import type { ToolProblem } from "../../lib/api/index.ts";
 import { type Activity, type Clock, pause, untilNextTickMs } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { FileWatch } from "../../lib/node/file-watch.ts";
-import type { RoutesConfig } from "../../template/config/index.ts";
+import type { ToolProblem } from "../../protocol/api/index.ts";
 import { privateNetworks } from "../routes/private-names.ts";
+import type { RoutesConfig } from "../settings/index.ts";
 import { findPortConflict, type PortKind, quicProblem } from "./listeners.ts";
 import { listNginxProxyFiles, type NginxProxyFiles, nginxProxyDirs } from "./nginx-proxy-files.ts";
 import { type PartialDirectory, readPartialDir } from "./partials.ts";

@@ -1,8 +1,8 @@
 import { readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
-import type { RouteAddress } from "../../lib/routes/index.ts";
-import { type NginxProxyMarks, parseNginxProxyMeta } from "../../lib/routes/nginx-proxy-meta.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
+import { type NginxProxyMarks, parseNginxProxyMeta } from "../../protocol/routes/nginx-proxy-meta.ts";
 import { type Claim, withWarning } from "../routes/labels.ts";
 
 const defaultDir = "/etc/nginx";

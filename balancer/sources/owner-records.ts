@@ -1,7 +1,7 @@
 import { type Client, kvBytes } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { ownedAddress, placeName } from "../routes/ownership.ts";
 import type { Owner, Primary } from "../routes/types.ts";
 

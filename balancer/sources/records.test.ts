@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { Client } from "../../client/index.ts";
 import { nodeClock as clock, nodeRandom as random } from "../../lib/node/index.ts";
-import { routeKeys } from "../../lib/routes/keys.ts";
+import { routeKeys } from "../../protocol/routes/keys.ts";
 import { startEmbeddedAgent } from "../../test/support/embedded-agent.ts";
 import { StoredRecords } from "./records.ts";
 

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { kvBytes, type TxnKvOperation, type WatchQuery } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
 import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
 import { decodeText } from "../../lib/text/index.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { parseUsers, type UserList } from "../options/auth-users.ts";
 import { defaultSet } from "../options/sets.ts";
 import type { Owner, RouteRecords } from "../routes/types.ts";

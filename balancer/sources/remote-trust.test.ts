@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { edgeStartVariable } from "../../lib/process/edge-start.ts";
+import { edgeStartVariable } from "../../protocol/edge-start.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
 import type { BalancerDependencies } from "../dependencies.ts";
 import { RemoteTrust } from "./remote-trust.ts";

@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { readEdgeStart } from "../../lib/process/edge-start.ts";
+import { readEdgeStart } from "../../protocol/edge-start.ts";
 import type { BalancerDependencies } from "../dependencies.ts";
 
 /** How long the other machines get to correct the catalog, counted from its first response. */

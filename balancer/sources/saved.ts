@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
-import { containerKey } from "../../lib/catalog/container-instances.ts";
 import { errorCode } from "../../lib/errors.ts";
 import { writeFileAtomic } from "../../lib/node/index.ts";
+import { containerKey } from "../../protocol/catalog/container-instances.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { RouteRecords } from "../routes/types.ts";
 import type { ProjectGates } from "./gates.ts";

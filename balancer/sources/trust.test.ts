@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { type ContainerService, unconfirmedCheck } from "../../lib/catalog/container-instances.ts";
+import { type ContainerService, unconfirmedCheck } from "../../protocol/catalog/container-instances.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { readSavedRoutes, saveRoutes } from "./saved.ts";
 import { applyAddressTrust } from "./trust.ts";

@@ -3,7 +3,7 @@ import {
 	containerKey,
 	isOwnedContainer,
 	unconfirmedCheck,
-} from "../../lib/catalog/container-instances.ts";
+} from "../../protocol/catalog/container-instances.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import type { LocalView } from "./local-containers.ts";
 

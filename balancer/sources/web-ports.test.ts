@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FakeClock } from "../../lib/env/testing/fake-clock.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { parseRouteAddress } from "../../lib/routes/index.ts";
+import { parseRouteAddress } from "../../protocol/routes/index.ts";
 import { WebPorts } from "./web-ports.ts";
 
 const conflict = { Code: "port-in-use", Text: "port 80 is in use" } as const;

@@ -1,6 +1,6 @@
-import type { ToolProblem } from "../../lib/api/index.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import type { ToolProblem } from "../../protocol/api/index.ts";
 import type { Route } from "../routes/types.ts";
 
 const pollMs = 500;

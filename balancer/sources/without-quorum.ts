@@ -1,14 +1,14 @@
 import { isClientError } from "../../client/index.ts";
-import type { AgentCheck } from "../../lib/api/index.ts";
+import { groupBy } from "../../lib/collections/group-by.ts";
+import { type Activity, untilNextTickMs } from "../../lib/env/index.ts";
+import type { AgentCheck } from "../../protocol/api/index.ts";
 import {
 	type ContainerService,
 	isOwnedContainer,
 	projectKey,
 	unconfirmedPrefix,
-} from "../../lib/catalog/container-instances.ts";
-import { parseWeight } from "../../lib/catalog/weight.ts";
-import { groupBy } from "../../lib/collections/group-by.ts";
-import { type Activity, untilNextTickMs } from "../../lib/env/index.ts";
+} from "../../protocol/catalog/container-instances.ts";
+import { parseWeight } from "../../protocol/catalog/weight.ts";
 import { worstStatus } from "../../template/dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { FollowContext } from "./following.ts";

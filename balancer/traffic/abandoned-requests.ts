@@ -1,5 +1,5 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import { departureSeconds, waitLimitMsMin } from "../../lib/traffic/index.ts";
+import { departureSeconds, waitLimitMsMin } from "../../protocol/traffic/index.ts";
 
 /** A client that leaves sooner than this was impatient. The limit is below the common timeout of three seconds. */
 const waitMsMin = 2_500;

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import type { TrafficCounts } from "../../lib/api/index.ts";
-import { noCounts } from "../../lib/traffic/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
+import { noCounts } from "../../protocol/traffic/index.ts";
 import { Ejector } from "./ejector.ts";
 import { addIncreases, noIncrease } from "./tally.ts";
 

@@ -1,5 +1,5 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
 import {
 	addCounts,
 	type BadJudgement,
@@ -10,7 +10,7 @@ import {
 	judgeAgainst,
 	noCounts,
 	successRate,
-} from "../../lib/traffic/index.ts";
+} from "../../protocol/traffic/index.ts";
 import { compareProbes, decideReadmission, type ProbeState } from "./probes/comparison.ts";
 import type { TrafficIncrease } from "./server-meter.ts";
 import { type Window, Windows, windowMsMax, withoutPinnedVisitors } from "./windows.ts";

@@ -1,5 +1,5 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import { failingClientsMin } from "../../lib/routes/index.ts";
+import { failingClientsMin } from "../../protocol/routes/index.ts";
 import { clientMemoryMs } from "./failed-clients.ts";
 import { describePaths } from "./failed-paths.ts";
 import type { Visits } from "./visits.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { noCounts } from "../../lib/traffic/index.ts";
+import { noCounts } from "../../protocol/traffic/index.ts";
 import { History } from "./history.ts";
 
 const counts = { ...noCounts, Requests: 30, Responses: 30, ServerErrors: 3, ResponseMs: 600, Open: 2 };

@@ -1,5 +1,5 @@
-import type { TrafficHistory, TrafficMark, TrafficSeries } from "../../lib/api/index.ts";
-import { failedRequests } from "../../lib/traffic/index.ts";
+import type { TrafficHistory, TrafficMark, TrafficSeries } from "../../protocol/api/index.ts";
+import { failedRequests } from "../../protocol/traffic/index.ts";
 import type { PeriodCounts } from "./tally.ts";
 
 const hourMs = 3_600_000;

@@ -1,8 +1,8 @@
-import type { InstanceProbe, InstanceTraffic, RouteTrafficDetail, TrafficQuestion } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { routeAddressText } from "../../lib/routes/index.ts";
-import { noCounts } from "../../lib/traffic/index.ts";
+import type { InstanceProbe, InstanceTraffic, RouteTrafficDetail, TrafficQuestion } from "../../protocol/api/index.ts";
+import { routeAddressText } from "../../protocol/routes/index.ts";
+import { noCounts } from "../../protocol/traffic/index.ts";
 import type { Counters, Server } from "../../template/haproxy/index.ts";
 import { backendNumber, serverSuffix } from "../proxy/backends.ts";
 import { serverNameSuffix } from "../proxy/ejected-servers.ts";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import type { Clock } from "../../lib/env/index.ts";
-import { failingClientsMin } from "../../lib/routes/index.ts";
+import { failingClientsMin } from "../../protocol/routes/index.ts";
 import type { AbandonedRequests } from "./abandoned-requests.ts";
 import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
 import { FailureStreak, failedShareMin, figuresMs, gapMsMax, isFailing } from "./failure-streak.ts";

@@ -1,4 +1,4 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
 import { type Counters, endpointText, type Server, takesRequests } from "../../template/haproxy/index.ts";
 import { type RouteBackend, serverSuffix } from "../proxy/backends.ts";
 import { isEjected, serverNameSuffix } from "../proxy/ejected-servers.ts";

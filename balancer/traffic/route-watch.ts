@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import type { TrafficCounts, TrafficMark } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { addCounts, noCounts } from "../../lib/traffic/index.ts";
+import type { TrafficCounts, TrafficMark } from "../../protocol/api/index.ts";
+import { addCounts, noCounts } from "../../protocol/traffic/index.ts";
 import type { Ejected } from "../proxy/ejected-servers.ts";
 import { type Candidate, Ejector } from "./ejector.ts";
 import type { Prober } from "./probes/prober.ts";

@@ -1,4 +1,4 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
 import type { Counters } from "../../template/haproxy/index.ts";
 
 /** HAProxy reports a moving average over this many response times, rounded to milliseconds. */

@@ -1,5 +1,5 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
-import { failedRequests, finishedRequests } from "../../lib/traffic/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
+import { failedRequests, finishedRequests } from "../../protocol/traffic/index.ts";
 import type { Suspicion } from "./probes/instance-probes.ts";
 
 /** Each regular reading without waiting requests lowers the usual number of waiting requests by this fraction. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { RouteTraffic, TrafficCounts } from "../../lib/api/index.ts";
+import type { RouteTraffic, TrafficCounts } from "../../protocol/api/index.ts";
 import {
 	addCounts,
 	countsSince,
@@ -7,7 +7,7 @@ import {
 	failedRequests,
 	meanResponseMs,
 	noCounts,
-} from "../../lib/traffic/index.ts";
+} from "../../protocol/traffic/index.ts";
 import type { TrafficIncrease } from "./server-meter.ts";
 
 export const noTraffic: RouteTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import type { RouteTraffic } from "../../lib/api/index.ts";
 import { InOrder } from "../../lib/async/in-order.ts";
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { type Activity, type Clock, pause, untilNextTickMs } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { routeAddressText } from "../../lib/routes/index.ts";
+import type { RouteTraffic } from "../../protocol/api/index.ts";
+import { routeAddressText } from "../../protocol/routes/index.ts";
 import {
 	backendCountersCommand,
 	type Counters,

@@ -1,10 +1,10 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
 import {
 	countRequestsWithoutResponse,
 	countsSince,
 	failedRequests,
 	finishedRequests,
-} from "../../lib/traffic/index.ts";
+} from "../../protocol/traffic/index.ts";
 import type { TrafficIncrease } from "./server-meter.ts";
 
 /** Instances are judged on at most this much past traffic. */

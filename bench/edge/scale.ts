@@ -10,7 +10,7 @@ import { Agent, get } from "node:http";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "../../client/index.ts";
-import { lowMemoryNodeFlags } from "../../images/child.ts";
+import { lowMemoryNodeFlags } from "../../edge/child.ts";
 import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import { newDir, send, startApplication } from "../../test/routes/support.ts";
 import { eventually, succeed } from "../../test/support/programs.ts";

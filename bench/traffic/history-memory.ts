@@ -5,7 +5,7 @@
  */
 
 import { History } from "../../balancer/traffic/history.ts";
-import { noCounts } from "../../lib/traffic/index.ts";
+import { noCounts } from "../../protocol/traffic/index.ts";
 
 const routes = Array.from({ length: 5_000 }, (_, at) => `https://site${at}.example.com/`);
 const counts = { ...noCounts, Requests: 100, Responses: 100, ResponseMs: 2_000 };

@@ -1,4 +1,4 @@
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { medianMs, runMs, settledMs } from "./cpu.ts";
 import { catalog, exportedKeys, generate, keys, putKeys, send, sendAll, writeInput } from "./inputs.ts";
 import type { DataSet, Row, Site } from "./row.ts";

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { mapConcurrently } from "../../cli/commands/status/map-concurrently.ts";
+import { mapConcurrently } from "../../lib/async/map-concurrently.ts";
 import { exchange } from "../agents.ts";
 import { managementToken } from "./cpu.ts";
 import type { DataSet, Site } from "./row.ts";

@@ -11,9 +11,9 @@ import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { createLogger, type Logger } from "../../lib/log/index.ts";
 import { openSyslog } from "../../lib/log/syslog.ts";
 import { nodeClock, notifySystemdReady } from "../../lib/node/index.ts";
-import { edgeQuietVariable } from "../../lib/process/edge-start.ts";
+import { outputWidth } from "../../lib/terminal/wrap.ts";
+import { edgeQuietVariable } from "../../protocol/edge-start.ts";
 import { type Command, type CommandIo, helpText } from "../command.ts";
-import { outputWidth } from "../output/wrap.ts";
 import { watchConfig } from "./agent/config-watch.ts";
 import { openLogFile } from "./agent/log-file.ts";
 

@@ -1,8 +1,8 @@
 import { type Client, watch } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { createDenialTracker } from "../../lib/tools/denial-tracker.ts";
-import { createHiddenEntriesWarner } from "../../lib/tools/hidden-entries.ts";
+import { createDenialTracker } from "../../protocol/tools/denial-tracker.ts";
+import { createHiddenEntriesWarner } from "../../protocol/tools/hidden-entries.ts";
 import { type CommandIo, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { catchStopSignals } from "../signals.ts";

@@ -3,16 +3,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Client } from "../../client/index.ts";
-import { hideSecretFields, hideSecrets } from "../../lib/api/verdict/hide-secrets.ts";
 import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { encodeTar } from "../../lib/formats/tar.ts";
+import { describeFileError } from "../../lib/node/file-reason.ts";
+import { diagnose } from "../../status/doctor/diagnose.ts";
+import { hideSecretFields, hideSecrets } from "../../status/hide-secrets.ts";
+import { findingsToJson } from "../../status/text/report.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
-import { describeFileError } from "../output/file-reason.ts";
 import { jsonText } from "../output/format.ts";
-import { diagnose } from "./doctor/diagnose.ts";
-import { findingsToJson } from "./status/report.ts";
 
 /** The API path for each file in the archive. */
 const apiPathsByFile = {

@@ -2,17 +2,17 @@ import { createSocket } from "node:dgram";
 import { isIP } from "node:net";
 import { type Answer, type DecodedPacket, decode, encode, type RecordType } from "dns-packet";
 import type { Client } from "../../client/index.ts";
-import type { ServiceEntry } from "../../lib/api/index.ts";
-import { extractCause } from "../../lib/api/verdict/service-rows.ts";
-import { containerAddressTag } from "../../lib/catalog/container-instances.ts";
+import { fallbackOnFailure } from "../../lib/async/fallback-on-failure.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { formatColumns, oneLine } from "../../lib/terminal/columns.ts";
+import { outputWidth, wrapText } from "../../lib/terminal/wrap.ts";
+import type { ServiceEntry } from "../../protocol/api/index.ts";
+import { containerAddressTag } from "../../protocol/catalog/container-instances.ts";
+import { extractCause } from "../../status/service-rows.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { allNodes, type HiddenEntries, named } from "../input/hidden-entries.ts";
-import { formatColumns, oneLine } from "../output/columns.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
-import { outputWidth, wrapText } from "../output/wrap.ts";
-import { fallbackOnFailure } from "./fallback-on-failure.ts";
 
 /**
  * Queries the agent's DNS server as a client would, and explains for each instance why it is or is not in the answer.

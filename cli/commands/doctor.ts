@@ -1,9 +1,9 @@
+import { outputWidth } from "../../lib/terminal/wrap.ts";
+import { diagnose } from "../../status/doctor/diagnose.ts";
+import { findingsToJson, formatFindings, formatUnchecked } from "../../status/text/report.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
-import { outputWidth } from "../output/wrap.ts";
-import { diagnose } from "./doctor/diagnose.ts";
-import { findingsToJson, formatFindings, formatUnchecked } from "./status/report.ts";
 
 const exitCodeProblemsFound = 1;
 

@@ -4,12 +4,12 @@ import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/clock.ts";
+import { describeFileError } from "../../lib/node/file-reason.ts";
 import { toInvocation } from "../../lib/process/command.ts";
 import { SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { startWatchdog } from "../../lib/process/watchdog.ts";
 import { type CommandIo, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
-import { describeFileError } from "../output/file-reason.ts";
 import { catchFatalSignals } from "../signals.ts";
 
 const exitCodeChildFailed = 2;

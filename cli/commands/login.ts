@@ -1,10 +1,10 @@
 import { DiscoError } from "../../lib/errors.ts";
+import { describeFileError } from "../../lib/node/file-reason.ts";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import type { FlagSpecs } from "../../lib/options/flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { serverFlags, withClient } from "../input/client-flags.ts";
 import { readSecretArgument } from "../input/secret-argument.ts";
-import { describeFileError } from "../output/file-reason.ts";
 import { requireOption } from "./acl/find.ts";
 
 /** Consul's options for AWS. They are declared so that the error can explain why they do not work. */

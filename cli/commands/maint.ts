@@ -1,6 +1,6 @@
 import { type Client, isHttpStatus, readJson } from "../../client/index.ts";
-import { type AgentCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { type AgentCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "../../protocol/api/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { findInstanceByName } from "../input/find-instance.ts";

@@ -4,11 +4,13 @@ import { join, resolve } from "node:path";
 import { type Client, isHttpStatus } from "../../client/index.ts";
 import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { describeFileError } from "../../lib/node/file-reason.ts";
 import { nodeClock } from "../../lib/node/index.ts";
+import { outputWidth } from "../../lib/terminal/wrap.ts";
+import { warning } from "../../status/text/finding.ts";
+import { formatFindings } from "../../status/text/report.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
-import { describeFileError } from "../output/file-reason.ts";
-import { outputWidth } from "../output/wrap.ts";
 import { findCertificateObstacles } from "./migrate/certificates.ts";
 import { findReachableServers } from "./migrate/freeze.ts";
 import { findObstacles, type OmittedRecords, unreachableServerWarnings } from "./migrate/obstacles.ts";
@@ -17,8 +19,6 @@ import { runMigration } from "./migrate/steps.ts";
 import { portState } from "./port-state.ts";
 import { countLeftOutRecords, findUnusableRecords, type UnusableRecord } from "./snapshot/left-out.ts";
 import { readSnapshot } from "./snapshot/read-snapshot.ts";
-import { warning } from "./status/finding.ts";
-import { formatFindings } from "./status/report.ts";
 
 export const migrate = simpleCommand({
 	usage: "-from=ADDRESS [options]",

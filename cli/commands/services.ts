@@ -1,5 +1,5 @@
-import { reservedWords, servicesCommand } from "../../lib/api/verdict/services-command.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { reservedWords, servicesCommand } from "../../status/services-command.ts";
 import {
 	type Command,
 	type CommandEntry,

@@ -1,15 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Verdict } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { outputWidth } from "../../lib/terminal/wrap.ts";
+import type { Verdict } from "../../protocol/api/index.ts";
+import { fetchStatus } from "../../status/client/fetch-status.ts";
+import { listFindings } from "../../status/text/finding.ts";
+import { findingsToJson } from "../../status/text/report.ts";
+import { formatClusterStatus } from "../../status/text/text.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
-import { outputWidth } from "../output/wrap.ts";
 import { catchStopSignals } from "../signals.ts";
-import { fetchStatus } from "./status/fetch-status.ts";
-import { listFindings } from "./status/finding.ts";
-import { findingsToJson } from "./status/report.ts";
-import { formatClusterStatus } from "./status/text.ts";
 
 const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;
 const statusNames = { ok: "healthy", unknown: "warning", warning: "warning", failure: "critical" } as const;

@@ -1,11 +1,11 @@
 import { readJson, type Trace, type TraceStepName } from "../../client/index.ts";
+import { fallbackOnFailure } from "../../lib/async/fallback-on-failure.ts";
+import { formatColumns } from "../../lib/terminal/columns.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { allNodes } from "../input/hidden-entries.ts";
-import { formatColumns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
-import { fallbackOnFailure } from "./fallback-on-failure.ts";
 
 const stepTexts: Readonly<Record<TraceStepName, string>> = {
 	event: "inspected the container",

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
+import { formatColumns } from "../../lib/terminal/columns.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { formatColumns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { portState } from "./port-state.ts";
 

@@ -8,7 +8,7 @@ import { hostname } from "node:os";
 import { delimiter, join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
 import { isLoopbackHost } from "../../lib/net/loopback.ts";
-import { parseUiAddress } from "../../lib/routes/web-ui.ts";
+import { parseUiAddress } from "../../protocol/routes/web-ui.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, resolveClientToken, withClient } from "../input/client-flags.ts";
 

@@ -1,6 +1,6 @@
 import type { WatchDefinition } from "../../agent/watch/index.ts";
 import type { ReadPermission, Requirements } from "../../client/index.ts";
-import type { HealthCheck, KvPair, NodeRecord, ServiceEntry, UserEvent } from "../../lib/api/index.ts";
+import type { HealthCheck, KvPair, NodeRecord, ServiceEntry, UserEvent } from "../../protocol/api/index.ts";
 import { allNodes, allServices, keysBelow, named } from "../input/hidden-entries.ts";
 
 /** Describes the list that a watch reads, so that an empty result can be checked for hidden entries. */

@@ -1,7 +1,7 @@
 import { DiscoError, errorCode } from "../../lib/errors.ts";
+import { describeFileError } from "../../lib/node/file-reason.ts";
 import { type ReadLimit, readBytes } from "../../lib/node/index.ts";
 import type { CommandIo } from "../command.ts";
-import { describeFileError } from "../output/file-reason.ts";
 
 /**
  * Resolves a command-line value: `@FILE` reads the file, `-` reads standard input, and anything else is used literally.

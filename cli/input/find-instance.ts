@@ -1,7 +1,7 @@
 import type { Client } from "../../client/index.ts";
-import { containerKey } from "../../lib/catalog/container-instances.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { oneLine } from "../output/columns.ts";
+import { oneLine } from "../../lib/terminal/columns.ts";
+import { containerKey } from "../../protocol/catalog/container-instances.ts";
 import { unknownServiceError } from "../output/unknown-service.ts";
 
 export interface FoundInstance {

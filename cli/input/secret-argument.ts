@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { extractTokenSecret } from "../../lib/options/printed-secret.ts";
+import { extractTokenSecret } from "../../protocol/printed-secret.ts";
 import type { CommandIo } from "../command.ts";
 import { readDataArgument } from "./data-argument.ts";
 

@@ -1,6 +1,6 @@
 import { isHttpStatus } from "../../client/index.ts";
-import { explainTokenText, missingTokenText, noLeaderText } from "../../lib/api/matched-texts.ts";
 import { errorMessage } from "../../lib/errors.ts";
+import { explainTokenText, missingTokenText, noLeaderText } from "../../protocol/api/matched-texts.ts";
 
 /**
  * Advice for errors that any command can run into. The texts are Consul's, or shared with their writer. The first match

@@ -1,8 +1,8 @@
 import type { Client, ReadOptions } from "../../client/index.ts";
-import { missingServiceAdvice } from "../../lib/catalog/missing-service.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { oneLine } from "../../lib/terminal/columns.ts";
 import { nearest } from "../../lib/text/nearest.ts";
-import { oneLine } from "./columns.ts";
+import { missingServiceAdvice } from "../../protocol/catalog/missing-service.ts";
 
 const idsMax = 5;
 

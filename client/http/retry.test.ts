@@ -1,7 +1,7 @@
 import { expect, expectTypeOf, test } from "vitest";
-import type { KvPair, ServiceEntry } from "../../lib/api/index.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import type { KvPair, ServiceEntry } from "../../protocol/api/index.ts";
 import { type Change, type Client, createClient, type HeldLock, retry } from "../index.ts";
 
 const passing = () => new DiscoError("AGENT_UNREACHABLE", "away", { retryable: true });

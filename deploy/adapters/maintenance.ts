@@ -1,6 +1,6 @@
 import { type Client, isClientError, isHttpStatus } from "../../client/index.ts";
-import { serviceMaintenancePrefix } from "../../lib/api/index.ts";
-import { replacementReason } from "../../lib/catalog/deployments.ts";
+import { serviceMaintenancePrefix } from "../../protocol/api/index.ts";
+import { replacementReason } from "../../protocol/catalog/deployments.ts";
 
 /**
  * The reason for an instance's maintenance, which determines when it ends:

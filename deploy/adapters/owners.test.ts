@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Client } from "../../client/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { removeUnpinnedRoute } from "./owners.ts";
 
 const site = { Service: "web", Address: "https://shop.example.com" };

@@ -1,7 +1,7 @@
 import { ownerKey, placeName, readOwners } from "../../balancer/index.ts";
 import type { Client } from "../../client/index.ts";
-import type { RouteReport } from "../../lib/api/index.ts";
-import { parseRouteAddress } from "../../lib/routes/index.ts";
+import type { RouteReport } from "../../protocol/api/index.ts";
+import { parseRouteAddress } from "../../protocol/routes/index.ts";
 
 /**
  * Removes a route that is known to have no instances. A name that is pinned to one container stays, because an instance

@@ -5,7 +5,7 @@ import {
 	isLeftBehind,
 	shortImageId,
 	shortSettingsHash,
-} from "../../lib/catalog/coverage.ts";
+} from "../../protocol/catalog/coverage.ts";
 import { type Container, isAmong } from "./container.ts";
 
 /** A rollback can reach this many earlier versions. */

@@ -1,4 +1,4 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
 import {
 	countRequestsWithoutResponse,
 	departureSeconds,
@@ -7,7 +7,7 @@ import {
 	waitLimitMs,
 	waitLimitMsMax,
 	waitLimitMsMin,
-} from "../../lib/traffic/index.ts";
+} from "../../protocol/traffic/index.ts";
 import type { UsualTraffic } from "./readings.ts";
 
 /** A version fails if this many requests are overdue, and this share of all, beyond those that usually are. */

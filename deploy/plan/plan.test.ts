@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { noCounts } from "../../lib/traffic/index.ts";
+import { noCounts } from "../../protocol/traffic/index.ts";
 import { type Container, listNames } from "./container.ts";
 import { findCodeMount } from "./mounts.ts";
 import { type HostState, planHost } from "./plan.ts";

@@ -1,4 +1,4 @@
-import type { InstanceProbe } from "../../lib/api/index.ts";
+import type { InstanceProbe } from "../../protocol/api/index.ts";
 import type { Reading } from "./readings.ts";
 
 /**

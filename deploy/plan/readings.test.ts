@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { TrafficReport } from "../../lib/api/index.ts";
+import type { TrafficReport } from "../../protocol/api/index.ts";
 import { recentCounts } from "./readings.ts";
 
 const route = "http://shop.test";

@@ -1,5 +1,5 @@
-import type { InstanceTraffic, TrafficCounts, TrafficHistory, TrafficReport } from "../../lib/api/index.ts";
-import { addCounts, countsSince, noCounts } from "../../lib/traffic/index.ts";
+import type { InstanceTraffic, TrafficCounts, TrafficHistory, TrafficReport } from "../../protocol/api/index.ts";
+import { addCounts, countsSince, noCounts } from "../../protocol/traffic/index.ts";
 
 /**
  * A route's usual traffic is the sum of its most recent minutes, as many as it takes to reach this number of requests.

@@ -1,6 +1,6 @@
 /** Reduces the verdict of `disco status` to the part that a deployment needs. Does no I/O. */
-import type { MergedRoute, Verdict } from "../../lib/api/index.ts";
-import { hasLeader, mayHideRoutes } from "../../lib/api/verdict/unknown-facts.ts";
+import type { MergedRoute, Verdict } from "../../protocol/api/index.ts";
+import { hasLeader, mayHideRoutes } from "../../status/unknown-facts.ts";
 
 export interface StatusRoute extends Pick<MergedRoute, "Address" | "Service" | "Project" | "Cause" | "Total"> {
 	readonly Instances: readonly { readonly ID: string; readonly Node: string }[];

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { TrafficCounts } from "../../lib/api/index.ts";
-import { noCounts } from "../../lib/traffic/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
+import { noCounts } from "../../protocol/traffic/index.ts";
 import { findProbeObstacle } from "./probes.ts";
 import { TrafficWindow } from "./traffic-window.ts";
 

@@ -1,5 +1,11 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
-import { approximatePValue, countsSince, failedRequests, finishedRequests, noCounts } from "../../lib/traffic/index.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
+import {
+	approximatePValue,
+	countsSince,
+	failedRequests,
+	finishedRequests,
+	noCounts,
+} from "../../protocol/traffic/index.ts";
 import { OverdueRequests } from "./overdue-requests.ts";
 import type { UsualTraffic } from "./readings.ts";
 

@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { Balancer } from "../../balancer/main.ts";
-import type { RouteReport } from "../../lib/api/index.ts";
+import { routesConfig } from "../../balancer/settings/settings.ts";
 import { Activity } from "../../lib/env/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { routesConfig } from "../../template/config/index.ts";
+import type { RouteReport } from "../../protocol/api/index.ts";
 import { startEmbeddedAgent } from "../../test/support/embedded-agent.ts";
 
 export interface TlsSetup {

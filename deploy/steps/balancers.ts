@@ -1,5 +1,5 @@
 /** The only place where a deployment reads the balancers, so that no step can mistake silence for a confirmation. */
-import type { TrafficReport } from "../../lib/api/index.ts";
+import type { TrafficReport } from "../../protocol/api/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { deployError, Halt } from "../errors.ts";

@@ -1,6 +1,6 @@
-import type { InstanceProbe, TrafficReport } from "../../lib/api/index.ts";
 import { groupBy } from "../../lib/collections/group-by.ts";
-import { addCounts, failedRequests, noCounts } from "../../lib/traffic/index.ts";
+import type { InstanceProbe, TrafficReport } from "../../protocol/api/index.ts";
+import { addCounts, failedRequests, noCounts } from "../../protocol/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";

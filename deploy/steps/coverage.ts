@@ -1,8 +1,9 @@
 /** Records which machines a completed command has covered, and names those that it has left out. */
-import { findLeftBehind, type PlacedContainer } from "../../lib/api/verdict/left-behind.ts";
-import { shortImageId } from "../../lib/catalog/coverage.ts";
+
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { shortImageId } from "../../protocol/catalog/coverage.ts";
+import { findLeftBehind, type PlacedContainer } from "../../status/left-behind.ts";
 import { withoutAbortSignal } from "../context.ts";
 import type { Report } from "../output.ts";
 import { instancesOf, isRunning, serviceName } from "../plan/container.ts";

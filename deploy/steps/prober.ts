@@ -1,5 +1,5 @@
-import type { InstanceProbe } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import type { InstanceProbe } from "../../protocol/api/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { type Reading, readingKey } from "../plan/readings.ts";
 import { type BalancerView, readBalancers } from "./balancers.ts";

@@ -1,4 +1,4 @@
-import type { InstanceProbe } from "../../lib/api/index.ts";
+import type { InstanceProbe } from "../../protocol/api/index.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
 import type { Container } from "../plan/container.ts";

@@ -1,5 +1,5 @@
-import type { TrafficCounts } from "../../lib/api/index.ts";
 import { groupBy } from "../../lib/collections/group-by.ts";
+import type { TrafficCounts } from "../../protocol/api/index.ts";
 import {
 	addCounts,
 	countRequestsWithoutResponse,
@@ -7,7 +7,7 @@ import {
 	finishedRequests,
 	meanResponseMs,
 	noCounts,
-} from "../../lib/traffic/index.ts";
+} from "../../protocol/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import type { Context } from "../context.ts";
 import { countsBetween, departuresBetween, instanceCounters, type Reading, routeCounters } from "../plan/readings.ts";

@@ -1,5 +1,5 @@
-import type { InstanceProbe, TrafficCounts } from "../../lib/api/index.ts";
-import { addCounts, failedRequests, finishedRequests, noCounts } from "../../lib/traffic/index.ts";
+import type { InstanceProbe, TrafficCounts } from "../../protocol/api/index.ts";
+import { addCounts, failedRequests, finishedRequests, noCounts } from "../../protocol/traffic/index.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import { noCounts } from "../../lib/traffic/index.ts";
+import { noCounts } from "../../protocol/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { isUploading } from "./uploads.ts";
 

@@ -1,5 +1,5 @@
 import { pause } from "../../lib/env/index.ts";
-import { countRequestsWithoutResponse } from "../../lib/traffic/index.ts";
+import { countRequestsWithoutResponse } from "../../protocol/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import type { Context } from "../context.ts";
 import { formatSeconds } from "../output.ts";

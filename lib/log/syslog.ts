@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { DiscoError } from "../errors.ts";
-import { utilityVariables } from "../routes/secret-variables.ts";
+import { utilityVariables } from "../secret-variables.ts";
 
 /** The facility numbers of RFC 5424, by the names that `syslog_facility` accepts. */
 const facilities: Readonly<Record<string, number>> = {

@@ -2,18 +2,18 @@
 import { expect, it } from "vitest";
 import { apiWithIdentity } from "../../agent/config/identity.ts";
 import { loadAgentConfig } from "../../agent/config/index.ts";
-import { ConsumerLog } from "../../agent/datacenter/consumers/consumer-log.ts";
+import { ConsumerLog } from "../../agent/datacenter/tools/tool-log.ts";
+import type { Identity } from "../../agent/enrollment/identity/index.ts";
 import { visitorAddress } from "../../agent/http/handler/visitors.ts";
 import { createCrossSiteGuard } from "../../agent/http/server/cross-site-guard.ts";
-import type { Identity } from "../../agent/security/identity/index.ts";
 import { withToolAccess } from "../../client/tool-access.ts";
-import type { ServicePort } from "../../registrator/mapping/ports.ts";
+import { outsideHeader } from "../../protocol/routes/web-ui.ts";
+import type { ServicePort } from "../../registrator/docker/ports.ts";
 import { publishingProblem } from "../../registrator/mapping/routes.ts";
-import type { Facts } from "../api/verdict/facts.ts";
-import { accessRules } from "../api/verdict/rules/access-rules.ts";
+import type { Facts } from "../../status/facts.ts";
+import { accessRules } from "../../status/rules/access-rules.ts";
 import { FakeClock } from "../env/testing/index.ts";
 import { selectProxy } from "../fetch/http-proxy.ts";
-import { outsideHeader } from "../routes/web-ui.ts";
 import { hostPort } from "./ip-address.ts";
 
 const loopback = ["127.0.0.1", "127.200.3.4", "::1"];

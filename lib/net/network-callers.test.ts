@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { isPrivateAddress } from "../../balancer/routes/private-names.ts";
-import { isPublic } from "../api/verdict/rules/addresses.ts";
+import { networksOverlap, parseBannedNetwork, parseCidr, parseNetwork } from "../../protocol/routes/index.ts";
+import { isPublic } from "../../status/rules/addresses.ts";
 import { selectProxy } from "../fetch/http-proxy.ts";
-import { networksOverlap, parseBannedNetwork, parseCidr, parseNetwork } from "../routes/index.ts";
 import { decodeNames, encodeNames } from "../x509/alternative-names.ts";
 import { ipNetworks } from "./ip-networks.ts";
 import { isPrivateIpv4, isPublicAddress } from "./machine-addresses.ts";

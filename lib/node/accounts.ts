@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { utilityVariables } from "../routes/secret-variables.ts";
+import { utilityVariables } from "../secret-variables.ts";
 
 /** How long an external command such as `id` or `getent` may take. It may have to query a directory service. */
 const timeoutMs = 5_000;

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { closeSync, constants, openSync } from "node:fs";
-import { utilityVariables } from "../routes/secret-variables.ts";
+import { utilityVariables } from "../secret-variables.ts";
 
 /**
  * Takes an OS lock on a file or directory, and returns the descriptor that holds it, or "taken" if the lock is already

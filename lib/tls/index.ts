@@ -4,7 +4,6 @@
  */
 
 export { type AcceptedTls, createTlsAcceptor, type TlsAcceptor } from "./accept.ts";
-export { allCiphers, knownCiphers, resolveCipherName } from "./balancer-ciphers.ts";
 export { type ClientPems, clientCaCerts, clientTls } from "./client.ts";
 export { type ConnectTlsOptions, connectTls } from "./connect.ts";
 export { contextOptions, keyPermissionWarnings, readTlsFiles, serverOptions, type TlsFiles } from "./files.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { MergedRoute, Tool } from "../../lib/api/index.ts";
-import { withCrashLoops } from "../../lib/routes/index.ts";
+import type { MergedRoute, Tool } from "../../protocol/api/index.ts";
+import { withCrashLoops } from "../../protocol/routes/index.ts";
 import { parseContainer } from "./container.ts";
 import { Crashes } from "./crashes.ts";
 

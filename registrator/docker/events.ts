@@ -1,9 +1,9 @@
 import type Dockerode from "dockerode";
 import { untilAborted } from "../../lib/async/until-aborted.ts";
+import type { DockerAddress } from "../../lib/docker/address.ts";
+import { createDockerClient, httpStatus } from "../../lib/docker/client.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { DockerAddress } from "./address.ts";
-import { createDockerClient, httpStatus } from "./client.ts";
 import type { Docker, DockerEvent, DockerListing } from "./docker.ts";
 import { balancerLabel } from "./docker.ts";
 

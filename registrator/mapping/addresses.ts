@@ -1,5 +1,5 @@
 import { type Container, findNetwork } from "../docker/container.ts";
-import type { ServicePort } from "./ports.ts";
+import type { ServicePort } from "../docker/ports.ts";
 
 export interface AddressOptions {
 	/** Whether to register the container's own address and port (`-internal`). */

@@ -1,5 +1,5 @@
-import type { AgentCheckRegistration, CheckStatus } from "../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../lib/duration.ts";
+import type { AgentCheckRegistration, CheckStatus } from "../../protocol/api/index.ts";
 import { type Endpoint, hostAndPort } from "./addresses.ts";
 import { parseCheckHeaders } from "./check-headers.ts";
 import { isOff, type Metadata, metadataValue } from "./metadata.ts";

@@ -1,10 +1,10 @@
+import { listRouteProblems } from "../../protocol/routes/meta-keys.ts";
 import type { Container } from "../docker/container.ts";
 import type { BuiltService } from "./build-service.ts";
 import { metadataValue } from "./metadata.ts";
 import { findMisspeltSettings } from "./misspelt-settings.ts";
 import type { MappingOptions } from "./options.ts";
 import { explainMissingNetwork } from "./resolve-addresses.ts";
-import { listRouteProblems } from "./route-keys.ts";
 import type { Candidate, PortSelection } from "./select-ports.ts";
 import { findOptOut, type Settings } from "./settings.ts";
 import { unusedSettings } from "./unused-settings.ts";

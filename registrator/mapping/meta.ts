@@ -1,5 +1,5 @@
+import { isAddressKey, type RouteMeta, withProblem } from "../../protocol/routes/meta-keys.ts";
 import { isSetting, type Metadata } from "./metadata.ts";
-import { isAddressKey, type RouteMeta, withProblem } from "./route-keys.ts";
 
 /** Consul 1.14's limits for the metadata of a service. */
 export const pairsMax = 64;

@@ -2,9 +2,10 @@
  * Finds typos in route settings that would otherwise silently leave a route unprotected: a variable without a value
  * (`SERVICE_ROUTE_AUTH:admins`), and an option without `ROUTE_` (`SERVICE_AUTH=admins`).
  */
-import type { MisspeltLabel } from "./labels/index.ts";
+
+import { unquote } from "../../protocol/routes/meta-keys.ts";
+import type { MisspeltLabel } from "../importers/index.ts";
 import type { ContainerMetadata } from "./metadata.ts";
-import { unquote } from "./route-keys.ts";
 
 /**
  * Matches a route variable that has no value. The groups capture the ports, the route number, the option, and any text

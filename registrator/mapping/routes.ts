@@ -1,5 +1,16 @@
 import { isLoopbackIp } from "../../lib/net/loopback.ts";
+import {
+	hasAddress,
+	isAddressKey,
+	isRouteKey,
+	problemOption,
+	problemText,
+	type RouteMeta,
+	unquote,
+	withProblem,
+} from "../../protocol/routes/meta-keys.ts";
 import type { Container } from "../docker/container.ts";
+import { type ServicePort, tcpPorts } from "../docker/ports.ts";
 import {
 	findMisspeltLabels,
 	type LabelDialect,
@@ -10,20 +21,9 @@ import {
 	type TranslatedCheck,
 	translateLabels,
 	withMisspeltLabels,
-} from "./labels/index.ts";
+} from "../importers/index.ts";
 import type { ContainerMetadata } from "./metadata.ts";
 import { nameFromImage } from "./names.ts";
-import { type ServicePort, tcpPorts } from "./ports.ts";
-import {
-	hasAddress,
-	isAddressKey,
-	isRouteKey,
-	problemOption,
-	problemText,
-	type RouteMeta,
-	unquote,
-	withProblem,
-} from "./route-keys.ts";
 import { findRouteTypos, hasEmptyRoute } from "./route-typos.ts";
 
 const emptyRouteWarning =

@@ -1,8 +1,8 @@
 import type { Container } from "../docker/container.ts";
+import { type ServicePort, servicePorts } from "../docker/ports.ts";
 import { selectNetwork } from "./addresses.ts";
 import { type ContainerMetadata, isOff, type Metadata, metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
-import { type ServicePort, servicePorts } from "./ports.ts";
 import type { ContainerRoutes, PortRoutes } from "./routes.ts";
 import { findOptOut, type Settings } from "./settings.ts";
 

@@ -1,8 +1,8 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Container } from "../docker/container.ts";
+import type { Neighbourhood, Neighbours } from "../importers/index.ts";
 import { type Balancer, flagUnconnectedServices } from "./balancers.ts";
-import type { Neighbourhood, Neighbours } from "./labels/index.ts";
 import { isSelected } from "./selection.ts";
 import { type MappingOptions, type MappingResult, servicesFromContainer } from "./services-from-container.ts";
 

@@ -1,5 +1,5 @@
 import type { Container } from "../docker/container.ts";
-import { withForwardAuthNames } from "./labels/index.ts";
+import { withForwardAuthNames } from "../importers/index.ts";
 import { ContainerMetadata, isOff, type Metadata, metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { type ContainerRoutes, containerRoutes } from "./routes.ts";

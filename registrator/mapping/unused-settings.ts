@@ -1,9 +1,9 @@
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { nearest } from "../../lib/text/nearest.ts";
+import { isRouteKey } from "../../protocol/routes/meta-keys.ts";
 import { checkKeys, checkOptions } from "./checks.ts";
 import type { ContainerMetadata, WrittenSetting } from "./metadata.ts";
 import type { MisspeltSetting } from "./misspelt-settings.ts";
-import { isRouteKey } from "./route-keys.ts";
 import type { Candidate, PortSelection } from "./select-ports.ts";
 
 /**

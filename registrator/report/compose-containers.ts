@@ -1,5 +1,5 @@
-import type { ComposeContainer } from "../../lib/api/index.ts";
-import { shortImageId, shortSettingsHash } from "../../lib/catalog/coverage.ts";
+import type { ComposeContainer } from "../../protocol/api/index.ts";
+import { shortImageId, shortSettingsHash } from "../../protocol/catalog/coverage.ts";
 import { type Container, origin } from "../docker/container.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import type { Overview } from "../reconcile/types.ts";

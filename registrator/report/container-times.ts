@@ -1,6 +1,6 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { ChangeLog } from "../../lib/tools/change-log.ts";
+import { ChangeLog } from "../../protocol/tools/change-log.ts";
 
 /** Maximum number of services and of containers that are tracked. */
 const servicesMax = 10_000;

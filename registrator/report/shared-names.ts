@@ -1,6 +1,6 @@
-import { containerKey } from "../../lib/catalog/container-instances.ts";
 import { groupBy } from "../../lib/collections/group-by.ts";
-import { isAddressKey } from "../mapping/route-keys.ts";
+import { containerKey } from "../../protocol/catalog/container-instances.ts";
+import { isAddressKey } from "../../protocol/routes/meta-keys.ts";
 import type { MappingResult } from "../mapping/services-from-container.ts";
 
 /** An instance as a query sees it. No query can tell two instances with the same `identity` apart. */

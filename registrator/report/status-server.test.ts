@@ -1,7 +1,7 @@
 import { request } from "node:http";
 import { afterEach, describe, expect, test } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
-import type { StatusServer } from "../../lib/tools/status-server.ts";
+import type { StatusServer } from "../../protocol/tools/status-server.ts";
 import { parseStatusAddress } from "../options.ts";
 import { createHostReconciler, registration } from "../reconcile/testing/registrations.ts";
 import { createStatus } from "./status.ts";

@@ -1,7 +1,7 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { MetricFamily } from "../../lib/metrics/index.ts";
-import { type Page, plainPage, type StatusServer, serveStatus } from "../../lib/tools/status-server.ts";
+import { type Page, plainPage, type StatusServer, serveStatus } from "../../protocol/tools/status-server.ts";
 import { parseStatusAddress } from "../options.ts";
 import type { Overview } from "../reconcile/types.ts";
 import { buildRegistratorMetrics } from "./metrics.ts";

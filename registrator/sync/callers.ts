@@ -1,8 +1,8 @@
-import { type Caller, projectKey } from "../../lib/catalog/container-instances.ts";
+import { type Caller, projectKey } from "../../protocol/catalog/container-instances.ts";
+import { isAddressKey } from "../../protocol/routes/meta-keys.ts";
 import type { Container } from "../docker/container.ts";
 import { pairsMax } from "../mapping/meta.ts";
 import type { WantedService } from "../mapping/registration.ts";
-import { isAddressKey } from "../mapping/route-keys.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import type { Overview } from "../reconcile/types.ts";
 

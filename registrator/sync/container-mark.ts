@@ -1,4 +1,4 @@
-import { containerKey } from "../../lib/catalog/container-instances.ts";
+import { containerKey } from "../../protocol/catalog/container-instances.ts";
 import { pairsMax } from "../mapping/meta.ts";
 import { parseOwnContainerName } from "../mapping/names.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";

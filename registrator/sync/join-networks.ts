@@ -1,9 +1,9 @@
 import { InOrder } from "../../lib/async/in-order.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { isAddressKey } from "../../protocol/routes/meta-keys.ts";
 import { type Container, networkAliases, parseContainer } from "../docker/container.ts";
 import type { Docker } from "../docker/docker.ts";
-import { isAddressKey } from "../mapping/route-keys.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 
 /**

@@ -1,3 +1,4 @@
+import { routesConfig } from "../../balancer/settings/index.ts";
 import { omitUndefined } from "../../lib/collections/omit-undefined.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseLogFormat, parseLogLevel } from "../../lib/log/index.ts";
@@ -21,7 +22,6 @@ import type {
 	SslLayer,
 	TemplateLayer,
 } from "./layer.ts";
-import { routesConfig } from "./routes.ts";
 import type {
 	ConsulConfig,
 	DedupConfig,

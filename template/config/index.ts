@@ -1,11 +1,9 @@
 /** Turns flags, configuration files and environment variables into one frozen `RuntimeConfig`. */
 
-export { acmeDirectories } from "./acme.ts";
 export { withSource } from "./commands.ts";
 export { type CommandLine, commandNames, helpText, optionSpecs, parseCommandLine } from "./flags.ts";
 export { defaultHaproxyConfig } from "./haproxy.ts";
 export { loadConfig, loadConfigText } from "./load.ts";
-export { type RoutesConfig, type RoutesLayer, routeSettings, routesConfig } from "./routes.ts";
 export type {
 	ActionsConfig,
 	ConsulConfig,

@@ -1,6 +1,6 @@
+import type { RoutesLayer } from "../../balancer/settings/index.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { AutoAuth, NomadLayer, ServerLayer, VaultLayer } from "../../lib/secrets/blocks.ts";
-import type { RoutesLayer } from "./routes.ts";
 
 /**
  * The settings from one source (the flags, a file, or the environment). A setting that the source does not mention is

@@ -1,8 +1,8 @@
 import { symlinkSync } from "node:fs";
 import { expect, test } from "vitest";
+import { type RoutesLayer, routesConfig } from "../../balancer/settings/settings.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
 import { rejectOverwrittenSource } from "./mistakes.ts";
-import { type RoutesLayer, routesConfig } from "./routes.ts";
 
 test.each<[RoutesLayer, string]>([
 	[{ bind: ["10.0.0.1\nbind *:22"] }, "routes.bind"],

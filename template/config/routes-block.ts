@@ -1,5 +1,5 @@
+import { type RoutesLayer, routeSettings } from "../../balancer/settings/index.ts";
 import { field } from "../../lib/hcl/index.ts";
-import { type RoutesLayer, routeSettings } from "./routes.ts";
 import { block, to } from "./rows.ts";
 
 const fieldByKind = { string: field.text, int: field.int, list: field.texts, bool: field.bool };

@@ -1,3 +1,4 @@
+import type { RoutesConfig } from "../../balancer/settings/index.ts";
 import type { SocketAddress } from "../../lib/haproxy/index.ts";
 import type { SyslogConfig } from "../../lib/log/syslog.ts";
 import type { Command } from "../../lib/process/command.ts";
@@ -5,7 +6,6 @@ import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import type { StopScope } from "../../lib/process/supervisor.ts";
 import type { NomadLayer } from "../../lib/secrets/blocks.ts";
 import type { VaultConfig } from "../../lib/secrets/settings.ts";
-import type { RoutesConfig } from "./routes.ts";
 
 /** How long to wait for changes to settle before a template is rendered again. */
 export interface WaitConfig {

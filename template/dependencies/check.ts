@@ -1,5 +1,5 @@
-import type { HealthCheck } from "../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../lib/duration.ts";
+import type { HealthCheck } from "../../protocol/api/index.ts";
 import type { CheckDefinitionRecord, HealthCheckRecord } from "./records.ts";
 
 /** Converts a check from the health API to the record that templates see. */

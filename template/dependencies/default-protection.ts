@@ -1,7 +1,7 @@
 import { isHttpStatus, kvText } from "../../client/index.ts";
 import { pause } from "../../lib/env/index.ts";
-import { routeKeys } from "../../lib/routes/keys.ts";
-import { isProtectiveSet } from "../../lib/routes/protection.ts";
+import { routeKeys } from "../../protocol/routes/keys.ts";
+import { isProtectiveSet } from "../../protocol/routes/protection.ts";
 import { type Dependency, toFetched } from "./dependency.ts";
 
 /**

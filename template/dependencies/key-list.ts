@@ -1,5 +1,5 @@
 import { kvBytes } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
 import { bytesToText } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";

@@ -1,4 +1,4 @@
-import type { NodeRecord } from "../../lib/api/index.ts";
+import type { NodeRecord } from "../../protocol/api/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { byFields } from "./order.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";

@@ -1,6 +1,6 @@
-import { isMaintenanceCheck, type ServiceEntry } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
+import { isMaintenanceCheck, type ServiceEntry } from "../../protocol/api/index.ts";
 import { toCheckRecord } from "./check.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";

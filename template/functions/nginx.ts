@@ -1,4 +1,4 @@
-import { containerKey } from "../../lib/catalog/container-instances.ts";
+import { containerKey } from "../../protocol/catalog/container-instances.ts";
 import { type ServiceInstanceRecord, type ServiceNameRecord, servicesDependency } from "../dependencies/index.ts";
 import { type GoValue, goFunc, goValue, pointerTo, rawOf, sliceOf } from "../gotmpl/index.ts";
 import { apiFunctions } from "./api.ts";

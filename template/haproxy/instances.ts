@@ -1,6 +1,6 @@
-import type { LeftOutInstance } from "../../lib/api/index.ts";
 import { crc32 } from "../../lib/checksum/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
+import type { LeftOutInstance } from "../../protocol/api/index.ts";
 import type { ServiceInstanceRecord } from "../dependencies/index.ts";
 import { validateEndpoint } from "../functions/index.ts";
 

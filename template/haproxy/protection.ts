@@ -1,4 +1,4 @@
-import type { LeftOutInstance } from "../../lib/api/index.ts";
+import type { LeftOutInstance } from "../../protocol/api/index.ts";
 import {
 	type DefaultProtection,
 	defaultProtectionDependency,

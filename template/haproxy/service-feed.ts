@@ -1,7 +1,7 @@
-import { isMaintenanceCheck } from "../../lib/api/maintenance.ts";
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { isMaintenanceCheck } from "../../protocol/api/maintenance.ts";
 import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { type CatalogSettings, followInstances } from "./catalog.ts";
 import type { AllowedInstances, ProtectionFilter } from "./protection.ts";

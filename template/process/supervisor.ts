@@ -13,7 +13,7 @@ import {
 	findStartProblem,
 } from "../../lib/process/start-failure.ts";
 import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
-import { logEvents } from "../../lib/tools/log-events.ts";
+import { logEvents } from "../../protocol/tools/log-events.ts";
 import type { ExecConfig } from "../config/index.ts";
 import { formatCommand } from "../report/progress-log.ts";
 

@@ -1,10 +1,11 @@
 /** The balancer's interface for disco-template. `balancer/` implements it, and `template/main.ts` passes it in. */
 
+import type { RoutesConfig } from "../../balancer/settings/index.ts";
 import type { Client } from "../../client/index.ts";
 import type { Activity, Clock, Random } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { RoutesConfig, TemplateConfig } from "../config/index.ts";
+import type { TemplateConfig } from "../config/index.ts";
 import type { FunctionContext } from "../functions/index.ts";
 import type { BalancerStatus } from "../report/status.ts";
 import type { RunnerTemplate, Template } from "../runner/index.ts";

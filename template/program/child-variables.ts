@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { childEnvironment, type EnvironmentFilter } from "../../lib/process/environment.ts";
-import { withoutBalancerSecrets } from "../../lib/routes/secret-variables.ts";
+import { withoutBalancerSecrets } from "../../lib/secret-variables.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 
 /** Returns the environment variables for a child process. */

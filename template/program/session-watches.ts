@@ -3,7 +3,7 @@ import { formatDuration } from "../../lib/duration.ts";
 import type { Random } from "../../lib/env/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import type { SecretListener } from "../../lib/secrets/managed-secret.ts";
-import { createDenialTracker } from "../../lib/tools/denial-tracker.ts";
+import { createDenialTracker } from "../../protocol/tools/denial-tracker.ts";
 import type { Dependency, NomadRead } from "../dependencies/index.ts";
 import { unknownServiceWarner } from "../report/unknown-services.ts";
 import type { WatchHealth } from "../report/watch-health.ts";

@@ -1,7 +1,7 @@
 import { Activity } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { createHiddenEntriesWarner } from "../../lib/tools/hidden-entries.ts";
+import { createHiddenEntriesWarner } from "../../protocol/tools/hidden-entries.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { createSupervisor, type Supervisor } from "../process/supervisor.ts";
 import { createLeftovers } from "../publish/leftovers.ts";

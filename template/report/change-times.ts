@@ -1,6 +1,6 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { ChangeLog } from "../../lib/tools/change-log.ts";
+import { ChangeLog } from "../../protocol/tools/change-log.ts";
 import type { Rendering, RunnerTemplate } from "../runner/index.ts";
 import { parseDependencyUse } from "./announcement.ts";
 

@@ -1,4 +1,3 @@
-import type { RouteInstanceReport, RouteReport, RouteTraffic } from "../../lib/api/index.ts";
 import {
 	buildMetricFamilies,
 	histogramLimits,
@@ -8,6 +7,7 @@ import {
 	processMetrics,
 	processReadings,
 } from "../../lib/metrics/index.ts";
+import type { RouteInstanceReport, RouteReport, RouteTraffic } from "../../protocol/api/index.ts";
 import type { HaproxyStatus } from "../haproxy/index.ts";
 import type { Status, TemplateStatus } from "./status.ts";
 

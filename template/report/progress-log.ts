@@ -1,6 +1,6 @@
 import type { Logger } from "../../lib/log/index.ts";
 import { type Command, toInvocation } from "../../lib/process/command.ts";
-import { logEvents } from "../../lib/tools/log-events.ts";
+import { logEvents } from "../../protocol/tools/log-events.ts";
 
 /** If more files than this were written, they are summarized on one line. */
 const filesMax = 10;

@@ -1,6 +1,6 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { type Page, type StatusServer, serveStatus } from "../../lib/tools/status-server.ts";
+import { type Page, type StatusServer, serveStatus } from "../../protocol/tools/status-server.ts";
 import { templateFamilies } from "./metrics.ts";
 import type { Status } from "./status.ts";
 

@@ -1,6 +1,6 @@
-import type { RouteReport, ToolProblem } from "../../lib/api/index.ts";
 import type { Expiry } from "../../lib/secrets/vault.ts";
 import { oneLine } from "../../lib/text/index.ts";
+import type { RouteReport, ToolProblem } from "../../protocol/api/index.ts";
 import { formatHaproxyStatus, type HaproxyStatus } from "../haproxy/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 import type { Reason } from "./reasons.ts";

@@ -1,7 +1,7 @@
 import type { Client, ClientOptions, ReadOptions, ReadResult, TxnClient } from "../../client/index.ts";
 import { createClient, isClientError } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
 
 /**
  * How long a read waits for a change if the caller does not set a wait time. The watches of templates always set one.

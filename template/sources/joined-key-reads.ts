@@ -1,6 +1,6 @@
 import { type Client, cleanKey, isClientError } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
 import { type JoinedReadResult, joinReads } from "./joined-reads.ts";
 
 type Get = Client["kv"]["get"];

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type Client, HttpStatusError } from "../../client/index.ts";
-import type { ServiceEntry } from "../../lib/api/index.ts";
 import { FakeClock, settle } from "../../lib/env/testing/index.ts";
+import type { ServiceEntry } from "../../protocol/api/index.ts";
 import { joinServiceReads } from "./joined-service-reads.ts";
 
 type Service = Client["health"]["service"];

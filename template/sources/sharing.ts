@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { deflateSync, inflateSync } from "node:zlib";
 import { type Client, kvBytes } from "../../client/index.ts";
-import type { KvPair } from "../../lib/api/index.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { type Clock, pause, type Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { createDenialTracker } from "../../lib/tools/denial-tracker.ts";
+import type { KvPair } from "../../protocol/api/index.ts";
+import { createDenialTracker } from "../../protocol/tools/denial-tracker.ts";
 import type { DedupConfig, TemplateConfig } from "../config/index.ts";
 
 /** The data that a template was rendered from, by dependency ID. */

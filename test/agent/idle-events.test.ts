@@ -8,11 +8,11 @@ import { setTimeout as realPause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { memberStatusNumbers } from "../../agent/http/index.ts";
 import { type Client, createClient } from "../../client/index.ts";
-import type { RouteReport } from "../../lib/api/index.ts";
 import { Activity } from "../../lib/env/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { incidentPrefix } from "../../lib/routes/incidents.ts";
-import { externalNode } from "../../lib/routes/keys.ts";
+import type { RouteReport } from "../../protocol/api/index.ts";
+import { incidentPrefix } from "../../protocol/routes/incidents.ts";
+import { externalNode } from "../../protocol/routes/keys.ts";
 import { startEmbeddedAgent } from "../support/embedded-agent.ts";
 
 const stepMs = 500;

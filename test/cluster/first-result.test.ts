@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { awaitsFirstResult } from "../../lib/api/instance-state.ts";
+import { awaitsFirstResult } from "../../protocol/api/instance-state.ts";
 import { program } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { copyFile, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { createSigner } from "../../agent/security/identity/index.ts";
+import { createSigner } from "../../agent/enrollment/identity/index.ts";
 import { program } from "../agent/support.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { readValue, useClusterToRecover } from "./recovery.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
-import type { MergedRoute } from "../../lib/api/index.ts";
+import type { MergedRoute } from "../../protocol/api/index.ts";
 import { writeCertificate } from "../routes/support.ts";
 import { giteaUser, startGitea } from "../support/gitea.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Verdict } from "../../lib/api/index.ts";
+import type { Verdict } from "../../protocol/api/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { agents, label, removeContainers, run, start, waitForServiceCount } from "./registrator-world.ts";

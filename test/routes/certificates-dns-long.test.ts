@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { storeKeys } from "../../balancer/certificates/store-keys.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { eventually, whileRunning } from "../support/programs.ts";

@@ -10,7 +10,7 @@ import { Secret } from "../../balancer/certificates/secret.ts";
 import { storeKeys } from "../../balancer/certificates/store-keys.ts";
 import { kvText } from "../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { pebbleName } from "../support/pebble.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";

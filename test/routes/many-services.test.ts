@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { launchAgent } from "../support/agent-process.ts";
 import { consulProgram, discoWords, startDevAgent } from "../support/dev-agents.ts";

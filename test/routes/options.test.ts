@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { builtInTemplate } from "../../balancer/proxy/built-in.ts";
-import { routesConfig } from "../../template/config/index.ts";
+import { routesConfig } from "../../balancer/settings/settings.ts";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";

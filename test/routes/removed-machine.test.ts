@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { HaproxyMaster, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { whileRunning } from "../support/programs.ts";
 import { type LinkedMachine, useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";

@@ -4,10 +4,10 @@ import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { Fence } from "../../images/haproxy/fence.ts";
-import type { ContainerService } from "../../lib/catalog/container-instances.ts";
+import { Fence } from "../../edge/haproxy/fence.ts";
 import { HaproxyMaster, nodeHaproxyClient, readSessions } from "../../lib/haproxy/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
+import type { ContainerService } from "../../protocol/catalog/container-instances.ts";
 import { useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";
 

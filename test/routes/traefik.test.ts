@@ -13,7 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { Client } from "../../client/index.ts";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { parseContainer } from "../../registrator/docker/container.ts";
-import { parseTraefikSettings, type TraefikSettings } from "../../registrator/mapping/labels/index.ts";
+import { parseTraefikSettings, type TraefikSettings } from "../../registrator/importers/index.ts";
 import { servicesFromContainer } from "../../registrator/mapping/services-from-container.ts";
 import { inspectResponse } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { replacementReason } from "../../lib/catalog/deployments.ts";
+import { replacementReason } from "../../protocol/catalog/deployments.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { printExcused } from "../support/excuses.ts";
 import { whileRunning } from "../support/programs.ts";

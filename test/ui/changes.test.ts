@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kvText } from "../../client/index.ts";
-import { incidentKey, incidentNote } from "../../lib/routes/incidents.ts";
+import { incidentKey, incidentNote } from "../../protocol/routes/incidents.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";

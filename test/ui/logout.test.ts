@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { uncheckedTokenText } from "../../lib/api/matched-texts.ts";
+import { uncheckedTokenText } from "../../protocol/api/matched-texts.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { openBrowser, type UiBrowser } from "./browser.ts";

@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { healthy } from "../../lib/api/verdict/testing/facts.ts";
-import { buildVerdict } from "../../lib/api/verdict/verdict.ts";
+import { buildVerdict } from "../../status/status.ts";
+import { healthy } from "../../status/testing/facts.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";

@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { createClient } from "../../client/index.ts";
-import type { Announcement, RouteInstanceReport } from "../../lib/api/index.ts";
+import type { Announcement, RouteInstanceReport } from "../../protocol/api/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { expectAccessible, openBrowser, savePicture, type UiBrowser } from "./browser.ts";

@@ -1,4 +1,11 @@
-import type { AclExplainRequest, AclExplanation, AclLink, AclPolicy, AclRole, AclToken } from "../../lib/api/index.ts";
+import type {
+	AclExplainRequest,
+	AclExplanation,
+	AclLink,
+	AclPolicy,
+	AclRole,
+	AclToken,
+} from "../../protocol/api/index.ts";
 import type { Page } from "./live.ts";
 import { fetchJson, isUnknownToken, StatusError, sendWrite } from "./request.ts";
 

@@ -1,4 +1,4 @@
-import type { HealthCheck, NodeSummary, ServiceEntry } from "../../lib/api/index.ts";
+import type { HealthCheck, NodeSummary, ServiceEntry } from "../../protocol/api/index.ts";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import { describeError, fetchJson, sendWrite } from "./request.ts";

@@ -1,5 +1,5 @@
 import type { ReadonlySignal } from "@preact/signals";
-import type { BriefNodeSummary, HealthCheck, NodeSummary, ServiceEntry } from "../../lib/api/index.ts";
+import type { BriefNodeSummary, HealthCheck, NodeSummary, ServiceEntry } from "../../protocol/api/index.ts";
 import { readEvents } from "./event-stream.ts";
 import { type Live, useFollowed, useRead } from "./live.ts";
 import { useLiveList } from "./live-list.ts";

@@ -1,4 +1,4 @@
-import type { AgentMember, AutopilotState, Keyring } from "../../lib/api/index.ts";
+import type { AgentMember, AutopilotState, Keyring } from "../../protocol/api/index.ts";
 import type { Page } from "./live.ts";
 import { describeError, fetchJson, StatusError, sendWrite } from "./request.ts";
 

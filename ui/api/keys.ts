@@ -1,4 +1,4 @@
-import type { KvChanges, KvCheck, KvPage, KvPair, KvRevision } from "../../lib/api/index.ts";
+import type { KvChanges, KvCheck, KvPage, KvPair, KvRevision } from "../../protocol/api/index.ts";
 import { isFolder, isUnsafeInPath } from "./key-names.ts";
 import type { Page } from "./live.ts";
 import {

@@ -1,4 +1,4 @@
-import type { SessionLocks } from "../../lib/api/index.ts";
+import type { SessionLocks } from "../../protocol/api/index.ts";
 import { parseWithFlags } from "./keys.ts";
 import type { Page } from "./live.ts";
 import { fetchJson, isDenial, StatusError, sendWrite } from "./request.ts";

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import type { AclToken } from "../../lib/api/index.ts";
+import type { AclToken } from "../../protocol/api/index.ts";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import { isVisible } from "./live.ts";

@@ -1,4 +1,4 @@
-import { type HealthCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
+import { type HealthCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "../../protocol/api/index.ts";
 import { runForEach, setMaintenance } from "./agents.ts";
 import { pause } from "./live.ts";
 import { describeFailedAction, fetchJson } from "./request.ts";

@@ -1,4 +1,4 @@
-import type { AgentMember } from "../../lib/api/index.ts";
+import type { AgentMember } from "../../protocol/api/index.ts";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import { useRead } from "./live.ts";

@@ -1,4 +1,4 @@
-import type { BriefNodeSummary, TimelineEntry } from "../../lib/api/index.ts";
+import type { BriefNodeSummary, TimelineEntry } from "../../protocol/api/index.ts";
 import { type Page, pause } from "./live.ts";
 import { fetchJson } from "./request.ts";
 import { readTimeline } from "./timeline.ts";

@@ -1,4 +1,4 @@
-import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../lib/api/index.ts";
+import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../protocol/api/index.ts";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import type { Page } from "./live.ts";

@@ -1,5 +1,5 @@
 import { signal as createSignal } from "@preact/signals";
-import { uncheckedTokenText } from "../../lib/api/matched-texts.ts";
+import { uncheckedTokenText } from "../../protocol/api/matched-texts.ts";
 import { currentPage } from "../router.ts";
 import { root, settings } from "../settings.ts";
 import { hasLoginEnded, token } from "./token.ts";

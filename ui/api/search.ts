@@ -1,4 +1,4 @@
-import type { SearchResults } from "../../lib/api/index.ts";
+import type { SearchResults } from "../../protocol/api/index.ts";
 import { fetchJson } from "./request.ts";
 
 /** Searches the datacenter's services, nodes, instances, keys, sessions and queries. */

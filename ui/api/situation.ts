@@ -1,16 +1,16 @@
 import { computed, type Signal, signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
-import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../lib/api/index.ts";
-import { type CheckFacts, listEjections, stateOfInstance } from "../../lib/api/instance-state.ts";
+import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../protocol/api/index.ts";
+import { type CheckFacts, listEjections, stateOfInstance } from "../../protocol/api/instance-state.ts";
 import type { State } from "../health.ts";
 import { findFaults, withFaults } from "../service-faults.ts";
 import { buildRouteStates, buildServiceStates, findLostServers } from "../situation.ts";
-import { usePolled } from "./consumers.ts";
 import { useHeartbeat } from "./heartbeat.ts";
 import { interruption, isVisible, type Live, notLoaded, staleness, withFailure } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
 import { fetchJson, type JsonResponse } from "./request.ts";
 import { isAnonymous } from "./token.ts";
+import { usePolled } from "./tools.ts";
 
 // The data that every page needs for the navigation, the alarm banner and the tab title. `StatusLoader` reads it once
 // for all pages. The "verdict" is the agent's assessment of the datacenter: its overall status and its problems.

@@ -1,4 +1,4 @@
-import type { Timeline } from "../../lib/api/index.ts";
+import type { Timeline } from "../../protocol/api/index.ts";
 import { getParameter, setParameter } from "../router.ts";
 import type { Page } from "./live.ts";
 import { fetchJson } from "./request.ts";

@@ -5,7 +5,7 @@ stubBrowser();
 afterAll(() => vi.unstubAllGlobals());
 const { navigate } = await import("../router.ts");
 const { isDenial, isUnknownToken, StatusError, sendWrite } = await import("./request.ts");
-const { uncheckedTokenText } = await import("../../lib/api/matched-texts.ts");
+const { uncheckedTokenText } = await import("../../protocol/api/matched-texts.ts");
 const { dropRejectedToken, hasLoginEnded, isAnonymous, logIn, logOut, loginGeneration, token } = await import(
 	"./token.ts"
 );

@@ -1,4 +1,4 @@
-import type { UserEvent } from "../../lib/api/index.ts";
+import type { UserEvent } from "../../protocol/api/index.ts";
 import type { Page } from "./live.ts";
 import { fetchJson, sendWrite } from "./request.ts";
 

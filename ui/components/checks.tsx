@@ -1,4 +1,4 @@
-import { type HealthCheck, isMaintenanceCheck, reasonOfCheck } from "../../lib/api/index.ts";
+import { type HealthCheck, isMaintenanceCheck, reasonOfCheck } from "../../protocol/api/index.ts";
 import { severity, stateOfCheck } from "../health.ts";
 import { withDrainTime } from "./time.tsx";
 

@@ -1,4 +1,4 @@
-import type { SessionLocks } from "../../lib/api/index.ts";
+import type { SessionLocks } from "../../protocol/api/index.ts";
 import { denialFor } from "../api/permissions.ts";
 import { sendWrite } from "../api/request.ts";
 import { confirmAction } from "./action.tsx";

@@ -1,4 +1,4 @@
-import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../lib/api/index.ts";
+import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../protocol/api/index.ts";
 import { agentStatus, type Instance, readServiceNames, removeNode, runForEach, setMaintenance } from "../api/agents.ts";
 import { denialFor } from "../api/permissions.ts";
 import { describeFailedAction } from "../api/request.ts";

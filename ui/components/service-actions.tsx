@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
-import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
-import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
+import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../protocol/api/index.ts";
+import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
 import {
 	agentStatus,
 	deregister,

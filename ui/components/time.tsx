@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { drainReasonPrefix } from "../../lib/api/index.ts";
+import { drainReasonPrefix } from "../../protocol/api/index.ts";
 
 const minuteMs = 60_000;
 

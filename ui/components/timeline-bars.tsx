@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import type { Timeline, TimelineEntry } from "../../lib/api/index.ts";
+import type { Timeline, TimelineEntry } from "../../protocol/api/index.ts";
 import { interruption, staleness } from "../api/live.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
 import { withShortDefaultReason } from "../cause.ts";

@@ -1,5 +1,5 @@
-import type { Consumer } from "../../lib/api/index.ts";
-import { readConsumers, type Subject, usePolled } from "../api/consumers.ts";
+import type { Consumer } from "../../protocol/api/index.ts";
+import { readConsumers, type Subject, usePolled } from "../api/tools.ts";
 import { linkTo } from "../router.ts";
 import { listNames } from "../words.ts";
 import { Icon } from "./icon.tsx";

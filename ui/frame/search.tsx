@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import type { SearchResults } from "../../lib/api/index.ts";
-import { shortInstanceName } from "../../lib/catalog/instance-name.ts";
+import type { SearchResults } from "../../protocol/api/index.ts";
+import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
 import { describeError } from "../api/request.ts";
 import { search } from "../api/search.ts";
 import { routes } from "../api/situation.ts";

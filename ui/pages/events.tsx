@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { UserEvent } from "../../lib/api/index.ts";
+import type { UserEvent } from "../../protocol/api/index.ts";
 import { useLive } from "../api/live.ts";
 import { denialBeforeName, describeMissing } from "../api/permissions.ts";
 import { isDenial } from "../api/request.ts";

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { SessionLocks } from "../../lib/api/index.ts";
+import type { SessionLocks } from "../../protocol/api/index.ts";
 import { useLive } from "../api/live.ts";
 import { type Lock, type Locks, readLocks, releaseLock, restoreLock } from "../api/locks.ts";
 import { denialFor } from "../api/permissions.ts";

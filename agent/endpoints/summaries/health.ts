@@ -1,4 +1,4 @@
-import { type HealthState, reasonOfCheck, severity, stateOfCheck, worstOf } from "../../../lib/api/index.ts";
+import { type HealthState, reasonOfCheck, severity, stateOfCheck, worstOf } from "../../../protocol/api/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
 
 /** Returns the health of an instance, which is the worst state among its own checks and those of its node. */

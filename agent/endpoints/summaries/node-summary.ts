@@ -1,4 +1,4 @@
-import type { BriefNodeSummary, HealthState } from "../../../lib/api/index.ts";
+import type { BriefNodeSummary, HealthState } from "../../../protocol/api/index.ts";
 import { type CheckRecord, isStarting, type NodeInfoRecord } from "../../state/index.ts";
 import { changedAtField, failureReason, nodeState } from "./health.ts";
 

@@ -1,9 +1,9 @@
-import type { DnsAnswer, DnsQuestionType, NotifyResult, Verdict } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { SocketPermissions } from "../../../lib/node/index.ts";
 import type { TlsFiles } from "../../../lib/tls/index.ts";
+import type { DnsAnswer, DnsQuestionType, NotifyResult, Verdict } from "../../../protocol/api/index.ts";
 import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ChangeListener, Endpoints, Explain, GuardedEndpoints } from "../../endpoints/index.ts";

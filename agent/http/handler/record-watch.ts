@@ -1,4 +1,4 @@
-import type { Use } from "../../../lib/api/index.ts";
+import type { Use } from "../../../protocol/api/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ApiRequest, Context } from "./route.ts";
 

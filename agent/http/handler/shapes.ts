@@ -1,5 +1,5 @@
-import { reasonOfCheck } from "../../../lib/api/index.ts";
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
+import { reasonOfCheck } from "../../../protocol/api/index.ts";
 import { type CheckRecord, type InstanceRecord, isStarting, type ServiceRecord } from "../../endpoints/index.ts";
 import { checkJson, type RecordJson, type Struct, serviceJson } from "../../structs/index.ts";
 

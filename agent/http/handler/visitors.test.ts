@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { outsideHeader } from "../../../lib/routes/web-ui.ts";
+import { outsideHeader } from "../../../protocol/routes/web-ui.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import { isLocalCaller } from "./local-caller.ts";
 import type { HttpServerOptions } from "./options.ts";

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
 import { isLoopbackIp } from "../../../lib/net/loopback.ts";
-import { outsideHeader } from "../../../lib/routes/web-ui.ts";
+import { outsideHeader } from "../../../protocol/routes/web-ui.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import type { HttpServerOptions } from "./options.ts";
 import { plainText, type Reply } from "./reply.ts";

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { ServiceChanges, ServiceInstances } from "../../../lib/api/index.ts";
+import type { ServiceChanges, ServiceInstances } from "../../../protocol/api/index.ts";
 import { compilePermissions, parsePolicy } from "../../security/policy/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 

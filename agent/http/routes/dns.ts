@@ -1,4 +1,4 @@
-import type { DnsAnswer, DnsQuestionType } from "../../../lib/api/index.ts";
+import type { DnsAnswer, DnsQuestionType } from "../../../protocol/api/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { DnsLookup } from "../handler/options.ts";
 import { json } from "../handler/reply.ts";

@@ -1,5 +1,5 @@
-import { drainReasonPrefix, requestedDrainSuffix } from "../../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
+import { drainReasonPrefix, requestedDrainSuffix } from "../../../protocol/api/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { ApiRequest, Context } from "../handler/route.ts";
 

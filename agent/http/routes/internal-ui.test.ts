@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
-import type { BriefServiceSummary } from "../../../lib/api/index.ts";
+import type { BriefServiceSummary } from "../../../protocol/api/index.ts";
 import { agent, closeAgents, list, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);

@@ -1,7 +1,7 @@
-import { loggedRequestsMax, type TrafficQuestion } from "../../../lib/api/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { parseRouteAddress } from "../../../lib/routes/index.ts";
+import { loggedRequestsMax, type TrafficQuestion } from "../../../protocol/api/index.ts";
+import { parseRouteAddress } from "../../../protocol/routes/index.ts";
 import { parseTrafficQuestion, toBalancerTurn, turnBody, turnBytesMax, turnWaitMs } from "../../datacenter/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -9,8 +9,8 @@ import { readOptions } from "../handler/read-options.ts";
 import { json, plainText, type Reply } from "../handler/reply.ts";
 import { filteredByAclsHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { leaderReadOptions } from "./consumers.ts";
 import { requireFamily } from "./families.ts";
+import { leaderReadOptions } from "./tools.ts";
 
 /** Endpoints for the balancers' request logs and traffic statistics. They exist only in disco. */
 export const requestRoutes: readonly Route[] = [

@@ -26,8 +26,8 @@ import { agentTokenRoutes } from "./agent/token.ts";
 import { agentsRoutes } from "./agents.ts";
 import { catalogRoutes } from "./catalog.ts";
 import { clusterStageRoutes } from "./cluster-stage.ts";
+import { verdictRoutes } from "./cluster-status.ts";
 import { connectCaRoutes } from "./connect-ca.ts";
-import { consumerRoutes } from "./consumers.ts";
 import { coordinateRoutes } from "./coordinate.ts";
 import { discoInstancesRoutes } from "./disco-instances.ts";
 import { dnsRoutes } from "./dns.ts";
@@ -58,9 +58,9 @@ import { sessionRoutes } from "./session.ts";
 import { snapshotRoutes } from "./snapshot.ts";
 import { statusRoutes } from "./status.ts";
 import { timelineRoutes } from "./timeline.ts";
+import { consumerRoutes } from "./tools.ts";
 import { uiDirRoutes } from "./ui/directory.ts";
 import { devRoutes, uiRoutes } from "./ui/ui.ts";
-import { verdictRoutes } from "./verdict.ts";
 
 const aclRoutes: readonly Route[] = [
 	...aclLoginRoutes,

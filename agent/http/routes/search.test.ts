@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { SearchResults } from "../../../lib/api/index.ts";
+import type { SearchResults } from "../../../protocol/api/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 let base: string;

@@ -1,7 +1,7 @@
-import type { BriefServiceSummary, SearchResults } from "../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { parseIpAddress } from "../../../lib/net/ip-address.ts";
+import type { BriefServiceSummary, SearchResults } from "../../../protocol/api/index.ts";
+import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import type { Endpoints, InstanceRecord, ReadOptions, Result } from "../../endpoints/index.ts";
 import { bestMatches } from "../handler/best-matches.ts";
 import { badRequest } from "../handler/failures.ts";

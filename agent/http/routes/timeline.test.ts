@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import type { Timeline } from "../../../lib/api/index.ts";
+import type { Timeline } from "../../../protocol/api/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);

@@ -1,5 +1,5 @@
-import type { TimelineKind } from "../../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
+import type { TimelineKind } from "../../../protocol/api/index.ts";
 import type { ChangeRecord, TimelineQuery } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
@@ -13,7 +13,7 @@ const changesDefault = 200;
 const changesMax = 1000;
 const kinds: readonly TimelineKind[] = ["check", "service", "node", "key", "lock", "session", "leader"];
 
-/** `/v1/disco/timeline` (disco only) lists changes, newest first. The types are in `lib/api/timeline.ts`. */
+/** `/v1/disco/timeline` (disco only) lists changes, newest first. The types are in `protocol/api/timeline.ts`. */
 export const timelineRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/timeline",

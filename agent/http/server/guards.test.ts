@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { DiscoError } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { outsideHeader } from "../../../lib/routes/web-ui.ts";
+import { outsideHeader } from "../../../protocol/routes/web-ui.ts";
 import { noAgentTokens } from "../../local/index.ts";
 import { allowAll, anonymousToken, type PermissionsSource } from "../../security/policy/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";

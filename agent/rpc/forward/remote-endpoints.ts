@@ -5,7 +5,6 @@ import { aclClient } from "./families/acl-client.ts";
 import { agentsClient } from "./families/agents.ts";
 import { caClient } from "./families/ca.ts";
 import { catalogClient } from "./families/catalog.ts";
-import { consumersClient } from "./families/consumers.ts";
 import { coordinateClient } from "./families/coordinate.ts";
 import { enrollmentClient } from "./families/enrollment.ts";
 import { healthClient } from "./families/health.ts";
@@ -17,6 +16,7 @@ import { sessionClient } from "./families/session.ts";
 import { snapshotClient } from "./families/snapshot.ts";
 import { statusClient } from "./families/status.ts";
 import { timelineClient } from "./families/timeline.ts";
+import { consumersClient } from "./families/tools.ts";
 import { txnClient } from "./families/txn.ts";
 
 /**

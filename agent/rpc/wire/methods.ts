@@ -42,6 +42,10 @@ import {
 	summariesResponse,
 } from "./catalog-structs.ts";
 import { datacenterRequest, empty } from "./common.ts";
+import { enrollmentReply, enrollmentRequest, followReply, followRequest } from "./enrollment-structs.ts";
+import type { Method } from "./rpc.ts";
+import * as structs from "./structs.ts";
+import { timelineReply, timelineRequest } from "./timeline-structs.ts";
 import {
 	balancerTurnRequest,
 	balancerTurnResponse,
@@ -56,11 +60,7 @@ import {
 	tracesResponse,
 	trafficRequest,
 	trafficResponse,
-} from "./consumer-structs.ts";
-import { enrollmentReply, enrollmentRequest, followReply, followRequest } from "./enrollment-structs.ts";
-import type { Method } from "./rpc.ts";
-import * as structs from "./structs.ts";
-import { timelineReply, timelineRequest } from "./timeline-structs.ts";
+} from "./tool-structs.ts";
 
 function method<Argument, Reply>(
 	name: string,

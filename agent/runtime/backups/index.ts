@@ -1,12 +1,12 @@
-import { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture } from "../../../lib/api/index.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
+import { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture } from "../../../protocol/api/index.ts";
 import type { BackupConfig } from "../../config/index.ts";
+import { withoutOtherIncarnations } from "../../enrollment/identity/index.ts";
 import { createStateMachine } from "../../fsm/index.ts";
+import type { StateEngine } from "../../leader/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { openBackupDirectory } from "../../snapshot/index.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { StateEngine } from "../cluster/index.ts";
 import { scheduleBackups } from "./schedule.ts";
 
 /** The timeout for `backup.command`. */

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import type { BackupState } from "../../../lib/api/index.ts";
 import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
+import type { BackupState } from "../../../protocol/api/index.ts";
 import type { Backup } from "../../snapshot/index.ts";
 import { scheduleBackups } from "./schedule.ts";
 

@@ -1,7 +1,7 @@
-import { type BackupState, isFromFuture } from "../../../lib/api/index.ts";
 import type { Activity, Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { type BackupState, isFromFuture } from "../../../protocol/api/index.ts";
 import type { BackupConfig } from "../../config/index.ts";
 import type { Backup } from "../../snapshot/index.ts";
 

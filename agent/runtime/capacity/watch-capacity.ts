@@ -1,23 +1,23 @@
 import { statfs } from "node:fs/promises";
+import type { Activity, Timer } from "../../../lib/env/index.ts";
+import { errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { Metrics } from "../../../lib/metrics/index.ts";
+import { readMemoryLimits } from "../../../lib/start/heap.ts";
 import {
 	conditionTags,
 	freeBytesMin,
 	freeBytesWarning,
 	type ServerFault,
 	stateWarningPercent,
-} from "../../../lib/api/index.ts";
-import type { Activity, Timer } from "../../../lib/env/index.ts";
-import { errorMessage } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/log/index.ts";
-import type { Metrics } from "../../../lib/metrics/index.ts";
-import { readMemoryLimits } from "../../../lib/start/heap.ts";
+} from "../../../protocol/api/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import { type CommandResult, encodeCommand, formatMebibytes, StateQuota } from "../../fsm/index.ts";
+import type { EtcdEngine, RaftEngine } from "../../leader/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
+import type { AgentMetricName } from "../../metrics/index.ts";
 import type { ReplicatedLog } from "../../raft/index.ts";
 import type { StateStore } from "../../state/index.ts";
-import type { EtcdEngine, RaftEngine } from "../cluster/index.ts";
-import type { AgentMetricName } from "../metrics/index.ts";
 import { defaultQuotaBytes } from "./budget.ts";
 
 const intervalMs = 2_000;

@@ -6,7 +6,6 @@ export { withPolicyHashes } from "./acl/hashed-policies.ts";
 export { aclEndpoints } from "./acl/index.ts";
 export type { SelectorFilter } from "./acl/login/claims.ts";
 export { createRemoteDnsToken, remoteTokenMapper } from "./acl/remote-dns-token.ts";
-export { withReadableRoutes } from "./guard/consumer-rules.ts";
 export type { ServerPermissions } from "./guard/found-permissions.ts";
 export { requireEvent } from "./guard/gossip-rules.ts";
 export { guardEndpoints, guardEvents } from "./guard/guard-endpoints.ts";
@@ -14,3 +13,4 @@ export { observeServerPermissions, permissionsOrAnonymous } from "./guard/observ
 export type { MethodName } from "./guard/rule.ts";
 export { createServerPermissions, type RemotePermissions } from "./guard/server-permissions.ts";
 export { switchEndpoints } from "./guard/switched-endpoints.ts";
+export { withReadableRoutes } from "./guard/tool-rules.ts";

@@ -1,7 +1,7 @@
 import { pauseCounter, type Steps } from "../../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { consulRecordNames, consulSkippableBit } from "../../../lib/formats/consul-records.ts";
 import { type Codec, Reader, string, struct, u64 } from "../../../lib/msgpack/index.ts";
+import { consulRecordNames, consulSkippableBit } from "../../../protocol/consul-records.ts";
 import { SnapshotEncoder } from "../../fsm/index.ts";
 import { registerRequest, storedRole, storedToken } from "../../rpc/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";

@@ -1,6 +1,6 @@
-import type { ChangedService, ServiceChanges } from "../../../lib/api/index.ts";
 import { flatMapInSteps, type Steps } from "../../../lib/async/steps.ts";
-import { routeMetaKeys } from "../../../lib/catalog/route-meta-keys.ts";
+import type { ChangedService, ServiceChanges } from "../../../protocol/api/index.ts";
+import { routeMetaKeys } from "../../../protocol/catalog/route-meta-keys.ts";
 import type { ServiceRecord } from "../records.ts";
 import type { CatalogTables, ServiceIndex } from "./tables.ts";
 

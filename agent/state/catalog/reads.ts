@@ -1,6 +1,6 @@
-import type { ServiceChanges } from "../../../lib/api/index.ts";
 import { pauseCounter, type Steps } from "../../../lib/async/steps.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
+import type { ServiceChanges } from "../../../protocol/api/index.ts";
 import { compositeKey, foldCase } from "../byte-order.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import type {

@@ -1,7 +1,7 @@
 import dns from "node:dns";
 import { acquireLock } from "../../../client/index.ts";
-import { balancerSessionSuffix } from "../../../lib/api/matched-texts.ts";
-import { withoutProviderSecrets } from "../../../lib/routes/secret-variables.ts";
+import { withoutProviderSecrets } from "../../../lib/secret-variables.ts";
+import { balancerSessionSuffix } from "../../../protocol/api/matched-texts.ts";
 import { openProvider } from "../../dns/providers.ts";
 import { ProviderVariables } from "../../dns/variables.ts";
 import type { LocalCopies, OrderedCertificate } from "../copies.ts";

@@ -1,4 +1,4 @@
-import { parseRouteAddress } from "../../../lib/routes/index.ts";
+import { parseRouteAddress } from "../../../protocol/routes/index.ts";
 import type { RouteOptions } from "../../options/list.ts";
 import type { RouteInstance } from "../instance.ts";
 import type { Claim } from "../labels.ts";

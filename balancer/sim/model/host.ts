@@ -1,4 +1,4 @@
-import type { HaproxySystem } from "../../../images/haproxy/system.ts";
+import type { HaproxySystem } from "../../../edge/haproxy/system.ts";
 import type { Transport } from "../../../lib/haproxy/index.ts";
 import { Master, type MasterDependencies, type Socket } from "./master.ts";
 import type { Worker } from "./worker.ts";

@@ -1,4 +1,4 @@
-import type { LineConnection, LineSockets } from "../../../images/handover/line-sockets.ts";
+import type { LineConnection, LineSockets } from "../../../edge/handover/line-sockets.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 
 /** One end of a connection. It receives lines and the other end's close in order, each after the same delay. */

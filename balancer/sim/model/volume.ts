@@ -1,4 +1,4 @@
-import type { Files } from "../../../images/files.ts";
+import type { Files } from "../../../edge/files.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 
 /** The files and locks that the containers of disco-edge share. */

@@ -1,4 +1,4 @@
-import { failedProbesText } from "../../../lib/routes/incidents.ts";
+import { failedProbesText } from "../../../protocol/routes/incidents.ts";
 import type { InstanceProbes } from "./instance-probes.ts";
 
 /**

@@ -1,5 +1,5 @@
-import type { InstanceProbe } from "../../../lib/api/index.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
+import type { InstanceProbe } from "../../../protocol/api/index.ts";
 import { withoutQuery } from "../../options/probe.ts";
 import { serverSuffix } from "../../proxy/backends.ts";
 import type { Claim } from "../../routes/labels.ts";

@@ -1,5 +1,5 @@
-import type { InstanceProbe } from "../../../lib/api/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
+import type { InstanceProbe } from "../../../protocol/api/index.ts";
 import type { ProbeRequest } from "./request.ts";
 import type { ProbeResponse } from "./send.ts";
 

@@ -1,6 +1,6 @@
-import type { RouteTrafficDetail } from "../../../lib/api/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { parseRouteAddress } from "../../../lib/routes/index.ts";
+import type { RouteTrafficDetail } from "../../../protocol/api/index.ts";
+import { parseRouteAddress } from "../../../protocol/routes/index.ts";
 import type { Counters } from "../../../template/haproxy/index.ts";
 import { takesRequests } from "../../../template/haproxy/index.ts";
 import type { RouteOptions } from "../../options/list.ts";

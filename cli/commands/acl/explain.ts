@@ -1,10 +1,10 @@
 import { type DefaultPolicy, explainNeeds, type NamedNeed } from "../../../agent/security/policy/index.ts";
 import { type AclExplainRequest, type AclExplanation, type Client, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { outputWidth } from "../../../lib/terminal/wrap.ts";
 import { simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { outputWidth } from "../../output/wrap.ts";
 import { formatExplanation } from "./explanation-text.ts";
 import { resolveAccessorId } from "./find.ts";
 import { hasDashesOnlyInNames, parseNeeds } from "./needs.ts";

@@ -1,7 +1,7 @@
 import { isNamedPermission, permissionNames } from "../../../agent/security/policy/index.ts";
 import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../client/index.ts";
+import { wrapText } from "../../../lib/terminal/wrap.ts";
 import { quoteText } from "../../../lib/text/index.ts";
-import { wrapText } from "../../output/wrap.ts";
 import { indentLines } from "./print.ts";
 
 const partialResponseText = `The request is not denied, but the response omits the entries that the anonymous token may not read.

@@ -1,8 +1,8 @@
 import type { AclTemplatedPolicyLink } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type ConfigEntry, type ConfigNode, parseConfig, plainValue } from "../../../lib/hcl/index.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 import { readTextFile } from "../../../lib/node/index.ts";
-import { describeFileError } from "../../output/file-reason.ts";
 
 const fileBytesMax = 1024 * 1024;
 

@@ -1,9 +1,9 @@
-import type { NodeRecord } from "../../../lib/api/index.ts";
+import { fittedColumns, formatPairs } from "../../../lib/terminal/columns.ts";
+import type { NodeRecord } from "../../../protocol/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { allNodes, named } from "../../input/hidden-entries.ts";
 import { parseKeyValues } from "../../input/key-values.ts";
-import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 export const catalogNodes = simpleCommand({

@@ -1,9 +1,9 @@
 import type { Client, ReadOptions } from "../../../client/index.ts";
+import { formatColumns } from "../../../lib/terminal/columns.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { allServices, type HiddenEntries, named } from "../../input/hidden-entries.ts";
 import { parseKeyValues } from "../../input/key-values.ts";
-import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 export const catalogServices = simpleCommand({

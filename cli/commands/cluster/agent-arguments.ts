@@ -1,7 +1,7 @@
 import { homedir, hostname } from "node:os";
 import { join } from "node:path";
 import { agentFlags, DataDirMissingError, loadAgentConfig, type RuntimeConfig } from "../../../agent/config/index.ts";
-import { invalidNodeNameMessage } from "../../../agent/security/identity/index.ts";
+import { invalidNodeNameMessage } from "../../../agent/enrollment/identity/index.ts";
 import { isIdentityName } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";

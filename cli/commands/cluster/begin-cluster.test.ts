@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import { loadAgentConfig } from "../../../agent/config/index.ts";
+import { readIdentity } from "../../../agent/enrollment/identity/index.ts";
 import { startAgent } from "../../../agent/runtime/index.ts";
-import { readIdentity } from "../../../agent/security/identity/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { freePort } from "../../../test/agent/support.ts";
 import { openTerminal, refusal, success } from "../../testing/terminal.ts";

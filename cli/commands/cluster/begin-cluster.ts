@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
-import { restoreCluster } from "../../../agent/runtime/index.ts";
 import {
 	changeIdentity,
 	createSealKey,
@@ -8,7 +7,8 @@ import {
 	type Founding,
 	type Identity,
 	writeIdentity,
-} from "../../../agent/security/identity/index.ts";
+} from "../../../agent/enrollment/identity/index.ts";
+import { restoreCluster } from "../../../agent/runtime/index.ts";
 import { uuid } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";

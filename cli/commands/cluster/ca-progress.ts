@@ -1,5 +1,5 @@
 import type { ClusterAuthority } from "../../../client/index.ts";
-import { formatColumns } from "../../output/columns.ts";
+import { formatColumns } from "../../../lib/terminal/columns.ts";
 
 /** Describes the progress of a CA rotation. Returns an empty string if none is in progress. */
 export function formatCaProgress({ Step: step, Waiting: waiting }: ClusterAuthority): string {

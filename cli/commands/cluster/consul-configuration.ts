@@ -1,6 +1,6 @@
 import type { ConsulAgentAdmission } from "../../../client/index.ts";
-import { includesStage } from "../../../lib/api/index.ts";
 import { shellWord } from "../../../lib/text/shell.ts";
+import { includesStage } from "../../../protocol/api/index.ts";
 
 /** The contents of a Consul client agent's files, by path. The paths are relative to its configuration directory. */
 export type ConsulFiles = Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
-import { createFirstIdentity, type FirstServer, type Identity } from "../../../agent/security/identity/index.ts";
+import { createFirstIdentity, type FirstServer, type Identity } from "../../../agent/enrollment/identity/index.ts";
 import { uuid } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";

@@ -1,11 +1,11 @@
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import { changeIdentity, type Identity } from "../../../agent/enrollment/identity/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
-import { changeIdentity, type Identity } from "../../../agent/security/identity/index.ts";
 import { createClient, type Profile } from "../../../client/index.ts";
 import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
-import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";
+import { outputWidth } from "../../../lib/terminal/wrap.ts";
+import { edgeQuietVariable } from "../../../protocol/edge-start.ts";
 import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";
-import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
 import { writeProfile } from "../profile.ts";
 import { agentArguments, forwardedAgentFlags } from "./agent-arguments.ts";

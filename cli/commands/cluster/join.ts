@@ -7,12 +7,12 @@ import {
 	loadOrCreateNewAgent,
 	requestJoin,
 	writeIdentity,
-} from "../../../agent/security/identity/index.ts";
+} from "../../../agent/enrollment/identity/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
+import { outputWidth } from "../../../lib/terminal/wrap.ts";
 import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
-import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
 import { agentArguments, forwardedAgentFlags } from "./agent-arguments.ts";
 import { requireNewServer } from "./first-server.ts";

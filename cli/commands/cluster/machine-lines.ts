@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import { routesKeyPath, toolName, tools, toolTokenPath } from "../../../agent/enrollment/identity/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
-import { routesKeyPath, toolName, tools, toolTokenPath } from "../../../agent/security/identity/index.ts";
-import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";
+import { edgeQuietVariable } from "../../../protocol/edge-start.ts";
 import { localAddress } from "./first-start.ts";
 
 /** Returns the lines that show where to find this machine's web UI and the tokens of its tools. */

@@ -1,5 +1,5 @@
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
-import type { Identity } from "../../../agent/security/identity/index.ts";
+import type { Identity } from "../../../agent/enrollment/identity/index.ts";
 import { isPublicAddress } from "../../../lib/net/machine-addresses.ts";
 import type { CommandIo } from "../../command.ts";
 

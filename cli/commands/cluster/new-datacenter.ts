@@ -1,6 +1,5 @@
 import { X509Certificate } from "node:crypto";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
-import type { RunningAgent } from "../../../agent/runtime/index.ts";
 import {
 	changeIdentity,
 	datacenterEntry,
@@ -10,7 +9,8 @@ import {
 	loadOrCreateNewAgent,
 	readIdentity,
 	requestJoin,
-} from "../../../agent/security/identity/index.ts";
+} from "../../../agent/enrollment/identity/index.ts";
+import type { RunningAgent } from "../../../agent/runtime/index.ts";
 import { createClient } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";

@@ -1,12 +1,6 @@
 import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
 import {
-	reachableServers,
-	readSnapshotContent,
-	type SnapshotContent,
-	savedServers,
-} from "../../../agent/runtime/index.ts";
-import {
 	caId,
 	type Identity,
 	parseIdentity,
@@ -16,10 +10,16 @@ import {
 	toCaKey,
 	unlockSealKey,
 	unsealRoutesKey,
-} from "../../../agent/security/identity/index.ts";
+} from "../../../agent/enrollment/identity/index.ts";
+import {
+	reachableServers,
+	readSnapshotContent,
+	type SnapshotContent,
+	savedServers,
+} from "../../../agent/runtime/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
-import { describeFileError } from "../../output/file-reason.ts";
 
 /**
  * The keys and settings of a lost cluster, which `disco cluster init -restore-identity` reads from the identity file of

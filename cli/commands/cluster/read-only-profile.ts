@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
+import { readIdentity } from "../../../agent/enrollment/identity/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
-import { readIdentity } from "../../../agent/security/identity/index.ts";
 import { profilePath } from "../../../client/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";

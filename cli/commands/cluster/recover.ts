@@ -2,8 +2,8 @@ import { recoverServer } from "../../../agent/runtime/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeNetwork } from "../../../lib/node/index.ts";
 import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
+import { outputWidth } from "../../../lib/terminal/wrap.ts";
 import { type Command, helpText, requireArguments } from "../../command.ts";
-import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
 import { agentArguments, forwardedAgentFlags } from "./agent-arguments.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type Client, HttpStatusError } from "../../../client/index.ts";
 import { FakeClock } from "../../../lib/env/testing/fake-clock.ts";
-import { routeKeys } from "../../../lib/routes/index.ts";
+import { routeKeys } from "../../../protocol/routes/index.ts";
 import { Failure, runScripted, type Script } from "../../testing/scripted-agent.ts";
 import { remove, removeAgent } from "./remove.ts";
 

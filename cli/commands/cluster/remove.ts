@@ -1,9 +1,9 @@
-import { loginTokenDescription } from "../../../agent/security/identity/index.ts";
+import { loginTokenDescription } from "../../../agent/enrollment/identity/index.ts";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { routeKeys } from "../../../lib/routes/index.ts";
+import { routeKeys } from "../../../protocol/routes/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";

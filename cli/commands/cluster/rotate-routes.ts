@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile, realpath, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { readIdentity, routesKeyPath } from "../../../agent/security/identity/index.ts";
+import { readIdentity, routesKeyPath } from "../../../agent/enrollment/identity/index.ts";
 import { type Rotation, rotateRouteKeys } from "../../../balancer/index.ts";
 import type { Client } from "../../../client/index.ts";
 import { pause } from "../../../lib/env/index.ts";

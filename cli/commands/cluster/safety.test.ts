@@ -1,10 +1,10 @@
 import { dirname } from "node:path";
 import { expect, it } from "vitest";
-import { loginTokenDescription, readIdentity } from "../../../agent/security/identity/index.ts";
+import { loginTokenDescription, readIdentity } from "../../../agent/enrollment/identity/index.ts";
 import { ownedAddress, placeName } from "../../../balancer/routes/ownership.ts";
 import { ownerKey } from "../../../balancer/sources/owner-records.ts";
 import { profilePath, readProfile } from "../../../client/profile.ts";
-import { routeKeys } from "../../../lib/routes/keys.ts";
+import { routeKeys } from "../../../protocol/routes/keys.ts";
 import { openTerminal, refusal, success } from "../../testing/terminal.ts";
 import { writeProfile } from "../profile.ts";
 

@@ -1,15 +1,15 @@
 import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { type Client, type ClusterStageReport, isHttpStatus, readProfile } from "../../../client/index.ts";
-import { type ClusterStage, clusterStages } from "../../../lib/api/index.ts";
-import { notSecureClusterText } from "../../../lib/api/matched-texts.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import { formatColumns } from "../../../lib/terminal/columns.ts";
+import { type ClusterStage, clusterStages } from "../../../protocol/api/index.ts";
+import { notSecureClusterText } from "../../../protocol/api/matched-texts.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
-import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { writeProfile } from "../profile.ts";
 import { describeRecentDenials } from "./recent-denials.ts";

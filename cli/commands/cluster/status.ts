@@ -1,7 +1,7 @@
 import { type AdmittedAgent, type Client, isHttpStatus } from "../../../client/index.ts";
+import { formatColumns } from "../../../lib/terminal/columns.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { formatCaProgress } from "./ca-progress.ts";
 

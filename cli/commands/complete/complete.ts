@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/index.ts";
+import { fallbackOnFailure } from "../../../lib/async/fallback-on-failure.ts";
 import type { Command, CommandEntry, CommandIo } from "../../command.ts";
-import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { bashReplacements, splitLine } from "./bash-line.ts";
 import { findCompletions, type NameLookup } from "./candidates.ts";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { ServiceEntry } from "../../../lib/api/index.ts";
+import type { ServiceEntry } from "../../../protocol/api/index.ts";
 import { createBalancer, selectTargets, type Target } from "./balancer.ts";
 
 const entry = (id: string, statuses: readonly string[], weights = { Passing: 1, Warning: 1 }, address = "10.0.0.1") =>

@@ -1,4 +1,4 @@
-import type { ServiceEntry } from "../../../lib/api/index.ts";
+import type { ServiceEntry } from "../../../protocol/api/index.ts";
 
 /** An instance that connections may go to. */
 export interface Target {

@@ -5,7 +5,7 @@ import { Backoff } from "../../../lib/async/backoff.ts";
 import { keepRunning } from "../../../lib/async/restart-loop.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { parseLogEvent } from "../../../lib/tools/log-events.ts";
+import { parseLogEvent } from "../../../protocol/tools/log-events.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Guard } from "./guard.ts";
 import type { Journal } from "./journal.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { routeProtection } from "../../../lib/routes/protection.ts";
+import { routeProtection } from "../../../protocol/routes/protection.ts";
 import { chooseHttpsPort, explainMissingRoutes, sampleRoute } from "./routing.ts";
 
 it.each([

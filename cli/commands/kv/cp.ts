@@ -1,7 +1,7 @@
 import type { Client, TxnKvOperation } from "../../../client/index.ts";
 import { cleanKey, isHttpStatus, kvBytes } from "../../../client/index.ts";
-import type { KvPair } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import type { KvPair } from "../../../protocol/api/index.ts";
 import { type Command, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { type HiddenEntries, keysBelow } from "../../input/hidden-entries.ts";

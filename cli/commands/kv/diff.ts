@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { cleanKey } from "../../../client/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
-import { exportBytesMax, fromBase64 } from "../../../lib/formats/kv-export.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 import { readBytes } from "../../../lib/node/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
+import { exportBytesMax, fromBase64 } from "../../../protocol/kv-export.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { keysBelow } from "../../input/hidden-entries.ts";
-import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { previewValue } from "./preview.ts";
 import { isJsonOutput, parseKvOutput } from "./printed.ts";

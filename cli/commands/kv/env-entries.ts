@@ -1,8 +1,8 @@
+import { type Assignment, readAssignments } from "../../../lib/compose/env-file.ts";
+import { interpolate, type Lookup } from "../../../lib/compose/variables.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import type { KvEntry } from "../../../lib/formats/kv-export.ts";
 import { decodeText } from "../../../lib/text/index.ts";
-import { type Assignment, readAssignments } from "../../../registrator/sources/compose/env-file.ts";
-import { interpolate, type Lookup } from "../../../registrator/sources/compose/variables.ts";
+import type { KvEntry } from "../../../protocol/kv-export.ts";
 import type { CommandIo } from "../../command.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 

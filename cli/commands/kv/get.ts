@@ -1,9 +1,9 @@
 import { kvBytes, type ReadResult } from "../../../client/index.ts";
-import type { KvPair } from "../../../lib/api/index.ts";
+import { formatColumns } from "../../../lib/terminal/columns.ts";
+import type { KvPair } from "../../../protocol/api/index.ts";
 import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { keysBelow } from "../../input/hidden-entries.ts";
-import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 export const kvGet = simpleCommand({

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { type Client, cleanKey, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { exportBytesMax, type KvEntry, parseExport } from "../../../lib/formats/kv-export.ts";
 import { createProgress } from "../../../lib/terminal/progress.ts";
 import { decodeText } from "../../../lib/text/index.ts";
+import { exportBytesMax, type KvEntry, parseExport } from "../../../protocol/kv-export.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";

@@ -1,10 +1,10 @@
 import type { Client, KvRevision } from "../../../client/index.ts";
 import { isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { fittedColumns } from "../../../lib/terminal/columns.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { previewValue } from "./preview.ts";
 

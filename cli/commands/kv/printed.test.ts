@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { fromBase64, parseExport } from "../../../lib/formats/kv-export.ts";
+import { fromBase64, parseExport } from "../../../protocol/kv-export.ts";
 import { parseKvOutput } from "./printed.ts";
 
 const read = (text: string, prefix = "", known: readonly string[] = []) =>

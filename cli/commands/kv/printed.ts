@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { type KvEntry, parseExport } from "../../../lib/formats/kv-export.ts";
+import { type KvEntry, parseExport } from "../../../protocol/kv-export.ts";
 
 interface ParseOptions {
 	/** The file's name, for error messages. */

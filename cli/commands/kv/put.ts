@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { fromBase64 } from "../../../lib/formats/kv-export.ts";
 import { shellWord } from "../../../lib/text/shell.ts";
+import { fromBase64 } from "../../../protocol/kv-export.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";

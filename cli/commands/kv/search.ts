@@ -1,6 +1,6 @@
 import { isHttpStatus, type ReadResult } from "../../../client/index.ts";
-import type { KvPage, KvPageEntry } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import type { KvPage, KvPageEntry } from "../../../protocol/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { keysBelow } from "../../input/hidden-entries.ts";

@@ -1,11 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
-import { loginProofPath, readIdentity } from "../../../agent/security/identity/index.ts";
+import { loginProofPath, readIdentity } from "../../../agent/enrollment/identity/index.ts";
 import { createClient, type Profile, readProfile } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 import type { CommandIo } from "../../command.ts";
-import { describeFileError } from "../../output/file-reason.ts";
 import { defaultDataDir } from "../cluster/agent-arguments.ts";
 import { writeProfile } from "../profile.ts";
 import { fetchTokenKind, reportLogin, requireReplaceableProfile } from "./profiles.ts";

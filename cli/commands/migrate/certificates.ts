@@ -1,7 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { critical, type Finding, warning } from "../status/finding.ts";
+import { critical, type Finding, warning } from "../../../status/text/finding.ts";
 import { parseHost, parsePort, type Side } from "./side.ts";
 
 const connectTimeoutMs = 3_000;

@@ -1,6 +1,6 @@
-import type { RaftServer } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import type { RaftServer } from "../../../protocol/api/index.ts";
 import type { Migration } from "./migration.ts";
 import { parseHost, parsePort } from "./side.ts";
 

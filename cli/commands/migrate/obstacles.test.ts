@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { RaftServer } from "../../../lib/api/index.ts";
+import type { RaftServer } from "../../../protocol/api/index.ts";
 import { findObstacles } from "./obstacles.ts";
 import type { Side } from "./side.ts";
 

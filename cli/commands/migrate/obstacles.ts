@@ -1,5 +1,5 @@
-import type { RaftServer } from "../../../lib/api/index.ts";
-import { critical, type Finding, warning } from "../status/finding.ts";
+import type { RaftServer } from "../../../protocol/api/index.ts";
+import { critical, type Finding, warning } from "../../../status/text/finding.ts";
 import { findSharedAgents } from "./pools.ts";
 import { parseHost, productName, type Side } from "./side.ts";
 

@@ -1,7 +1,7 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
-import type { AgentMember, Keyring, RaftServer } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import type { AgentMember, Keyring, RaftServer } from "../../../protocol/api/index.ts";
 
 /** The gossip status of a member that is alive. */
 const aliveStatus = 1;

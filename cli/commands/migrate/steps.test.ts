@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type Client, HttpStatusError } from "../../../client/index.ts";
-import type { RaftServer } from "../../../lib/api/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import type { RaftServer } from "../../../protocol/api/index.ts";
 import { withFromToken } from "../migrate.ts";
 import { planStopOrder } from "./freeze.ts";
 import { parseHost, type Side } from "./side.ts";

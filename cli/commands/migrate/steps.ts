@@ -1,10 +1,10 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
-import type { RaftServer } from "../../../lib/api/index.ts";
 import { retry } from "../../../lib/async/backoff.ts";
 import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
+import type { RaftServer } from "../../../protocol/api/index.ts";
 import {
 	assertSameLeader,
 	findReachableServers,

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { DiscoError } from "../../../lib/errors.ts";
-import { parseReceivers } from "../../../lib/notify/receivers.ts";
-import { sendSample } from "../../../lib/notify/send.ts";
+import { parseReceivers } from "../../../status/notifications/receivers.ts";
+import { sendSample } from "../../../status/notifications/send.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 

@@ -1,9 +1,9 @@
 import type { AutopilotHealth, RaftConfiguration } from "../../../client/index.ts";
+import { fallbackOnFailure } from "../../../lib/async/fallback-on-failure.ts";
+import { fittedColumns } from "../../../lib/terminal/columns.ts";
 import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
 export const raftListPeers = simpleCommand({
 	usage: "[options]",

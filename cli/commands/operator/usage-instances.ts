@@ -1,6 +1,6 @@
+import { formatColumns } from "../../../lib/terminal/columns.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 /** The counts of one datacenter in `/v1/operator/usage`. */

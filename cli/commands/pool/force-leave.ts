@@ -1,9 +1,9 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
+import { readLostServers } from "../../../status/client/servers.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { readLostServers } from "../status/servers.ts";
 import { forceFlags, guardQuorum } from "./quorum-guard.ts";
 
 export const forceLeave = simpleCommand({

@@ -1,11 +1,11 @@
 import { readJson } from "../../../client/index.ts";
-import type { AgentMember } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
+import { fittedColumns, formatPairs } from "../../../lib/terminal/columns.ts";
+import type { AgentMember } from "../../../protocol/api/index.ts";
 import { type CommandIo, isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { allNodes } from "../../input/hidden-entries.ts";
-import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 /** Maps the numeric gossip status of a member to its name. */

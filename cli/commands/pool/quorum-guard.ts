@@ -1,12 +1,12 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
-import { isOnEtcd } from "../../../lib/api/verdict/agent-facts.ts";
-import type { ServerFact } from "../../../lib/api/verdict/facts.ts";
-import { recoveryAdvice, requiredServerCount } from "../../../lib/api/verdict/rules/server-rules.ts";
+import { fallbackOnFailure } from "../../../lib/async/fallback-on-failure.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
+import { isOnEtcd } from "../../../status/agent-facts.ts";
+import { readServers } from "../../../status/client/servers.ts";
+import type { ServerFact } from "../../../status/facts.ts";
+import { recoveryAdvice, requiredServerCount } from "../../../status/rules/server-rules.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
-import { fallbackOnFailure } from "../fallback-on-failure.ts";
-import { readServers } from "../status/servers.ts";
 
 /** The `-force` flag, shared by the commands that remove a server from the cluster. */
 export const forceFlags = {

@@ -1,7 +1,7 @@
 import type { Coordinate } from "../../../client/index.ts";
-import { roundTripSeconds } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
+import { roundTripSeconds } from "../../../protocol/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { named } from "../../input/hidden-entries.ts";

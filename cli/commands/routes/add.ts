@@ -1,7 +1,12 @@
 import { findOption, parseOptions, placeName, readAssignments } from "../../../balancer/index.ts";
 import type { Client, TxnOperation } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { externalNode, parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
+import {
+	externalNode,
+	parseRouteAddress,
+	type RouteAddress,
+	routeAddressText,
+} from "../../../protocol/routes/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { externalRouteOperations, readExternalInstances, withStaleInstancesRemoved } from "./external.ts";

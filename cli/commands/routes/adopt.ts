@@ -1,8 +1,8 @@
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { parseLedger, recordKeys } from "../../../lib/routes/dns-records.ts";
-import { parseRouteHost } from "../../../lib/routes/index.ts";
+import { parseLedger, recordKeys } from "../../../protocol/routes/dns-records.ts";
+import { parseRouteHost } from "../../../protocol/routes/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 

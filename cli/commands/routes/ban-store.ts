@@ -1,8 +1,8 @@
 import { type Client, kvBytes } from "../../../client/index.ts";
-import type { KvPair } from "../../../lib/api/index.ts";
 import { crc32 } from "../../../lib/checksum/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Bans, formatBans, parseBans, routeKeys } from "../../../lib/routes/index.ts";
+import type { KvPair } from "../../../protocol/api/index.ts";
+import { type Bans, formatBans, parseBans, routeKeys } from "../../../protocol/routes/index.ts";
 
 /**
  * The number of KV keys that the bans are spread over, by a hash of the network. Each change then rewrites only a small

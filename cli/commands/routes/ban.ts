@@ -1,12 +1,12 @@
 import { type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
-import { olderServersText } from "../../../lib/api/matched-texts.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { networksOverlap, parseBannedNetwork, parseCidr } from "../../../lib/routes/index.ts";
+import { formatColumns, oneLine } from "../../../lib/terminal/columns.ts";
 import { decodeText } from "../../../lib/text/index.ts";
+import { olderServersText } from "../../../protocol/api/matched-texts.ts";
+import { networksOverlap, parseBannedNetwork, parseCidr } from "../../../protocol/routes/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { formatColumns, oneLine } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { addBans, readBans, removeBans } from "./ban-store.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { RouteReport, Tool } from "../../../lib/api/index.ts";
-import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
+import type { RouteReport, Tool } from "../../../protocol/api/index.ts";
+import { findBalancers, mergeRoutes } from "../../../protocol/routes/index.ts";
 import { matchRoutes } from "./explain.ts";
 
 const Traffic = { Requests: 2, Errors: 0, RequestsPerSecond: 0.1, ErrorsPerSecond: 0 };

@@ -1,7 +1,9 @@
 import { lookupPath, matchRoute, routeKey } from "../../../balancer/index.ts";
-import type { RouteInstanceReport, RouteTraffic } from "../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { formatColumns } from "../../../lib/terminal/columns.ts";
+import { showInvisible } from "../../../lib/text/index.ts";
+import type { RouteInstanceReport, RouteTraffic } from "../../../protocol/api/index.ts";
+import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import {
 	certificateText,
 	describeRequestPaths,
@@ -9,9 +11,7 @@ import {
 	parseRouteAddress,
 	type RouteAddress,
 	wildcardForHost,
-} from "../../../lib/routes/index.ts";
-import { showInvisible } from "../../../lib/text/index.ts";
-import { formatColumns } from "../../output/columns.ts";
+} from "../../../protocol/routes/index.ts";
 
 /** The route that serves a URL, and why the host's other routes do not. */
 export interface RouteMatch {

@@ -1,7 +1,7 @@
 import type { Client, TxnOperation } from "../../../client/index.ts";
-import { findMetaProblem } from "../../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { externalNode } from "../../../lib/routes/index.ts";
+import { findMetaProblem } from "../../../protocol/catalog/service-meta.ts";
+import { externalNode } from "../../../protocol/routes/index.ts";
 
 /**
  * A service that runs outside Docker. It is registered in the catalog on a dedicated external node, with one instance

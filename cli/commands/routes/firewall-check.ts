@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
-import { type LocalContainers, localContainersFile } from "../../../lib/catalog/container-instances.ts";
+import { dockerAddress } from "../../../lib/docker/address.ts";
+import { createDockerClient } from "../../../lib/docker/client.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { type MergedRoute, parseRouteAddress } from "../../../lib/routes/index.ts";
-import { edgeBalancerDir } from "../../../lib/routes/local-routes.ts";
-import { dockerAddress } from "../../../registrator/docker/address.ts";
-import { createDockerClient } from "../../../registrator/docker/client.ts";
+import { type LocalContainers, localContainersFile } from "../../../protocol/catalog/container-instances.ts";
+import { type MergedRoute, parseRouteAddress } from "../../../protocol/routes/index.ts";
+import { edgeBalancerDir } from "../../../protocol/routes/local-routes.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -1,14 +1,14 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
-import { balancerCodes, type Problem } from "../../../lib/api/index.ts";
-import { certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
-import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
+import { fittedColumns, oneLine } from "../../../lib/terminal/columns.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
+import { balancerCodes, type Problem } from "../../../protocol/api/index.ts";
+import { certificateText, type MergedRoute, mergeRoutes } from "../../../protocol/routes/index.ts";
+import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../protocol/routes/local-routes.ts";
+import { readVerdict } from "../../../status/client/read-status.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { fittedColumns, oneLine } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { readVerdict } from "../status/read-verdict.ts";
 import { formatRouteMatch, matchRoutes, type RouteMatch } from "./explain.ts";
 
 const problemsExitCode = 2;

@@ -1,14 +1,14 @@
 import { type Client, isClientError, isHttpStatus, readJson } from "../../../client/index.ts";
-import { type LoggedRequest, loggedRequestsMax, type RequestLog } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { parseRouteAddress } from "../../../lib/routes/index.ts";
-import { logNotices } from "../../../lib/routes/log-notices.ts";
+import { oneLine } from "../../../lib/terminal/columns.ts";
+import { type LoggedRequest, loggedRequestsMax, type RequestLog } from "../../../protocol/api/index.ts";
+import { parseRouteAddress } from "../../../protocol/routes/index.ts";
+import { logNotices } from "../../../protocol/routes/log-notices.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { allServices } from "../../input/hidden-entries.ts";
-import { oneLine } from "../../output/columns.ts";
 import { catchStopSignals } from "../../signals.ts";
 
 const pollMs = 300;

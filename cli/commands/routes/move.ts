@@ -1,8 +1,8 @@
 import { ownerKey, placeName, primaryName, readOwners, toPrimary, withStandbys } from "../../../balancer/index.ts";
 import type { Client } from "../../../client/index.ts";
-import type { MergedRoute } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { parseRouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
+import type { MergedRoute } from "../../../protocol/api/index.ts";
+import { parseRouteAddress, routeAddressText } from "../../../protocol/routes/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { projectFlag, readRoutesAt } from "./owners.ts";

@@ -1,8 +1,8 @@
 import { defaultSet, formatOptionSet, optionSetLines, parseSet, readAssignments } from "../../../balancer/index.ts";
 import { kvBytes } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { routeKeys } from "../../../lib/routes/index.ts";
 import { decodeText, showInvisible } from "../../../lib/text/index.ts";
+import { routeKeys } from "../../../protocol/routes/index.ts";
 import { type Command, commandGroup, isHelp, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { keysBelow } from "../../input/hidden-entries.ts";

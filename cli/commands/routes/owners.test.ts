@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Client } from "../../../client/index.ts";
-import { parseRouteAddress, routeKeys } from "../../../lib/routes/index.ts";
+import { parseRouteAddress, routeKeys } from "../../../protocol/routes/index.ts";
 import { removeVacantRoute } from "./owners.ts";
 
 const site = "https://shop.example.com";

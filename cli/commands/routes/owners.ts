@@ -1,8 +1,8 @@
 import { afterRemoval, placeName, primaryName, readOwners, toPrimary, withStandbys } from "../../../balancer/index.ts";
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { readVerdict } from "../status/read-verdict.ts";
+import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../protocol/routes/index.ts";
+import { readVerdict } from "../../../status/client/read-status.ts";
 
 const releaseAttemptsMax = 3;
 

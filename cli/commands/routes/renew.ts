@@ -1,7 +1,7 @@
 import { isLocalName, renewHost } from "../../../balancer/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { parseRouteAddress } from "../../../lib/routes/index.ts";
+import { parseRouteAddress } from "../../../protocol/routes/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 

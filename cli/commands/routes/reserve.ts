@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { parseRouteHost, routeKeys } from "../../../lib/routes/index.ts";
+import { parseRouteHost, routeKeys } from "../../../protocol/routes/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 

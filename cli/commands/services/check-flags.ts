@@ -1,8 +1,8 @@
-import type { AgentServiceRegistration } from "../../../lib/api/index.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { FlagSpecs, ParsedFlags } from "../../../lib/options/flags.ts";
+import type { AgentServiceRegistration } from "../../../protocol/api/index.ts";
 
 const intervalMsDefault = 10_000;
 

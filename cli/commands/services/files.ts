@@ -8,9 +8,9 @@ import {
 	UnknownKeysError,
 } from "../../../agent/config/index.ts";
 import { toApiCheck, toApiService } from "../../../agent/registration/index.ts";
-import type { AgentCheckRegistration, AgentServiceRegistration } from "../../../lib/api/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { shellWord } from "../../../lib/text/shell.ts";
+import type { AgentCheckRegistration, AgentServiceRegistration } from "../../../protocol/api/index.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
 
 /** A service from a file, with its token. */

@@ -1,12 +1,12 @@
-import { type FileUse, findFileUses } from "../../../lib/api/file-uses.ts";
-import { reasonOfCheck, type ServiceEntry, severity, stateOfCheck, type Tool } from "../../../lib/api/index.ts";
+import { type FileUse, findFileUses } from "../../../protocol/api/file-uses.ts";
+import { reasonOfCheck, type ServiceEntry, severity, stateOfCheck, type Tool } from "../../../protocol/api/index.ts";
 import {
 	awaitsFirstResult,
 	type Ejection,
 	type InstanceState,
 	stateOfInstance,
-} from "../../../lib/api/instance-state.ts";
-import { extractCause, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
+} from "../../../protocol/api/instance-state.ts";
+import { extractCause, type ServiceCounts } from "../../../status/service-rows.ts";
 
 /**
  * The `State` of an instance in JSON, from worst to best. `none` means that the instance has no checks of its own.

@@ -1,10 +1,10 @@
 import { readJson } from "../../../client/index.ts";
-import type { AgentCheck, AgentService } from "../../../lib/api/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
+import { fittedColumns } from "../../../lib/terminal/columns.ts";
+import type { AgentCheck, AgentService } from "../../../protocol/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { allServices } from "../../input/hidden-entries.ts";
-import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 /** A service has the status of its worst check. */

@@ -1,7 +1,7 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
-import type { AgentServiceRegistration, ServiceAddress } from "../../../lib/api/index.ts";
-import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import type { AgentServiceRegistration, ServiceAddress } from "../../../protocol/api/index.ts";
+import { hidePasswords } from "../../../status/hide-secrets.ts";
 import { isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { parseKeyValues } from "../../input/key-values.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { buildServiceRows } from "../../../lib/api/verdict/service-rows.ts";
-import { servicesCommand } from "../../../lib/api/verdict/services-command.ts";
+import type { ServiceEntry } from "../../../protocol/api/index.ts";
+import { buildServiceRows } from "../../../status/service-rows.ts";
+import { servicesCommand } from "../../../status/services-command.ts";
 import { buildCheck } from "./check-flags.ts";
 import { listInstances, summarizeService } from "./instances.ts";
 import { formatServiceDetails, formatServiceList } from "./text.ts";

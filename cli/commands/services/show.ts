@@ -1,24 +1,24 @@
 import { type Client, isHttpStatus, type ReadOptions } from "../../../client/index.ts";
-import type { LostServer, Tool } from "../../../lib/api/index.ts";
-import { type Ejection, listEjections } from "../../../lib/api/instance-state.ts";
+import { fallbackOnFailure } from "../../../lib/async/fallback-on-failure.ts";
+import { mapConcurrently } from "../../../lib/async/map-concurrently.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { outputWidth, wrapWithLabel } from "../../../lib/terminal/wrap.ts";
+import type { LostServer, Tool } from "../../../protocol/api/index.ts";
+import { type Ejection, listEjections } from "../../../protocol/api/instance-state.ts";
+import { findBalancers, mergeRoutes } from "../../../protocol/routes/index.ts";
+import { readLostServers } from "../../../status/client/servers.ts";
 import {
 	buildServiceRows,
 	hasInstanceCounts,
 	isUserService,
 	type ServiceCounts,
 	type ServiceRow,
-} from "../../../lib/api/verdict/service-rows.ts";
-import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
+} from "../../../status/service-rows.ts";
 import type { CommandIo } from "../../command.ts";
 import { withClient } from "../../input/client-flags.ts";
 import { allNodes, allServices, type HiddenEntries, named } from "../../input/hidden-entries.ts";
 import { jsonText } from "../../output/format.ts";
 import { describeMissingService } from "../../output/unknown-service.ts";
-import { outputWidth, wrapWithLabel } from "../../output/wrap.ts";
-import { fallbackOnFailure } from "../fallback-on-failure.ts";
-import { mapConcurrently } from "../status/map-concurrently.ts";
-import { readLostServers } from "../status/servers.ts";
 import { listInstances, summarizeService } from "./instances.ts";
 import { formatServiceDetails, formatServiceList, type RoutedService } from "./text.ts";
 

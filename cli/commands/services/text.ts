@@ -1,10 +1,10 @@
-import { describeFileUses } from "../../../lib/api/file-uses.ts";
-import type { LostServer } from "../../../lib/api/index.ts";
-import { formatServingCount, type ServiceRow } from "../../../lib/api/verdict/service-rows.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
-import { clippedLines, oneLine } from "../../output/columns.ts";
-import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
-import { formatLostServer } from "../status/lost-text.ts";
+import { clippedLines, oneLine } from "../../../lib/terminal/columns.ts";
+import { wrapText, wrapWithLabel } from "../../../lib/terminal/wrap.ts";
+import { describeFileUses } from "../../../protocol/api/file-uses.ts";
+import type { LostServer } from "../../../protocol/api/index.ts";
+import { formatServingCount, type ServiceRow } from "../../../status/service-rows.ts";
+import { formatLostServer } from "../../../status/text/lost-text.ts";
 import type { Instance } from "./instances.ts";
 
 /** A service with the addresses of its routes. */

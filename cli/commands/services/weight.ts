@@ -1,10 +1,10 @@
 import type { Client } from "../../../client/index.ts";
-import { parseWeight, weightMax } from "../../../lib/catalog/weight.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/terminal/columns.ts";
+import { parseWeight, weightMax } from "../../../protocol/catalog/weight.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { type FoundInstance, findInstanceByName } from "../../input/find-instance.ts";
-import { oneLine } from "../../output/columns.ts";
 
 export const servicesWeight = simpleCommand({
 	usage: "[options] INSTANCE WEIGHT",

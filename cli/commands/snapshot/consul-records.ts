@@ -1,5 +1,5 @@
-import { consulRecordNames, consulSkippableBit } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
+import { consulRecordNames, consulSkippableBit } from "../../../protocol/consul-records.ts";
 
 /**
  * Reads the records of a snapshot's state that was written by Consul. The state consists of a header, followed by a

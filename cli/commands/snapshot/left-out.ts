@@ -1,7 +1,7 @@
 import { policyTemplates } from "../../../agent/security/policy/index.ts";
-import { consulInternalRecords, consulRecordsRestored } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 import { listWithMore } from "../../../lib/text/lists.ts";
+import { consulInternalRecords, consulRecordsRestored } from "../../../protocol/consul-records.ts";
 import { consulRecords } from "./consul-records.ts";
 import { isDiscoState } from "./state-records.ts";
 

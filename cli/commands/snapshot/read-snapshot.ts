@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { describeFileError } from "../../output/file-reason.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 
 /** The content of `meta.json` in a snapshot's archive. */
 export interface SnapshotMeta {

@@ -1,8 +1,8 @@
 import { open, rename, unlink } from "node:fs/promises";
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 import { createProgress } from "../../../lib/terminal/progress.ts";
-import { describeFileError } from "../../output/file-reason.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 import { isDiscoState } from "./state-records.ts";
 

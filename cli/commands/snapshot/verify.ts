@@ -1,7 +1,7 @@
 import { summarizeSnapshot } from "../../../agent/runtime/index.ts";
 import { describeDuration } from "../../../lib/duration.ts";
+import { formatColumns } from "../../../lib/terminal/columns.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
-import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { readBackup, readPreviousCluster } from "../cluster/previous-cluster.ts";
 import { formatRestoreWarnings } from "./left-out.ts";

@@ -2,12 +2,12 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate 
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { DiscoError } from "../../../lib/errors.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { findKeyProblem } from "../../../lib/tls/key-problem.ts";
 import { certificateBlocks, readCertificatesInFile, readPemText } from "../../../lib/tls/pem.ts";
 import { createCertificate } from "../../../lib/x509/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
-import { describeFileError } from "../../output/file-reason.ts";
 import { requireDays, requireName } from "./ca-create.ts";
 import { certificateMode, keyMode, requireAbsent, writeNewFile } from "./files.ts";
 

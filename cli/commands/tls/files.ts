@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { DiscoError } from "../../../lib/errors.ts";
-import { describeFileError } from "../../output/file-reason.ts";
+import { describeFileError } from "../../../lib/node/file-reason.ts";
 
 /** Certificates are readable by everyone, and keys only by their owner. */
 export const certificateMode = 0o644;

@@ -1,9 +1,9 @@
+import { parseEnvFile } from "../../../lib/compose/env-file.ts";
+import { invalid } from "../../../lib/compose/errors.ts";
+import type { Lookup } from "../../../lib/compose/variables.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { parseEnvFile } from "./env-file.ts";
-import { invalid } from "./errors.ts";
 import { type ProjectFiles, type ProjectService, withPathInErrors } from "./files.ts";
 import { type Fields, isMap, toList, toPairStrings } from "./merge.ts";
-import type { Lookup } from "./variables.ts";
 
 /** Linux's default size limit for the environment of a process. */
 const environmentCharsMax = 2 * 1024 * 1024;

@@ -1,6 +1,6 @@
+import { invalid } from "../../../lib/compose/errors.ts";
 import { type DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
-import { invalid } from "./errors.ts";
 import { type Fields, isMap } from "./merge.ts";
 
 /** Reads the files of a project. Errors contain the file's name. */

@@ -1,12 +1,12 @@
 import { basename, dirname, resolve } from "node:path";
+import { invalid } from "../../../lib/compose/errors.ts";
+import { interpolate, type Lookup } from "../../../lib/compose/variables.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { unknownName } from "../../reconcile/types.ts";
 import { lookupWithEnvFiles, withEnvironment } from "./environment.ts";
-import { invalid } from "./errors.ts";
 import { type ProjectFiles, type ProjectService, readDocuments, withPathInErrors } from "./files.ts";
 import { type Fields, isMap, mergeService, toList } from "./merge.ts";
 import { parseTaggedKey } from "./merge-tags.ts";
-import { interpolate, type Lookup } from "./variables.ts";
 
 interface Project {
 	readonly name: string;

@@ -1,4 +1,4 @@
-import { routeProtection } from "../../../lib/routes/protection.ts";
+import { routeProtection } from "../../../protocol/routes/protection.ts";
 import {
 	type DefaultProtection,
 	defaultProtectionDependency,

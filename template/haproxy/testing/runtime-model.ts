@@ -37,7 +37,7 @@ export interface Model {
 }
 
 /**
- * The first 19 columns of `show servers state`. All of them are needed, because the code in images/haproxy/ reads them
+ * The first 19 columns of `show servers state`. All of them are needed, because the code in edge/haproxy/ reads them
  * by position.
  */
 const columns = [

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { logEvents } from "../../../lib/tools/log-events.ts";
+import { logEvents } from "../../../protocol/tools/log-events.ts";
 import { eventually, outcome, succeed } from "../../support/programs.ts";
 import type { EdgeMachine } from "../edge-machine.ts";
 import { waitForLog } from "../edge-upgrade.ts";

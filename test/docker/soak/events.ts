@@ -5,7 +5,7 @@ import { connect } from "node:tls";
 import { renewHost } from "../../../balancer/index.ts";
 import { removeVacantRoute } from "../../../cli/commands/routes/owners.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { parseRouteAddress } from "../../../lib/routes/index.ts";
+import { parseRouteAddress } from "../../../protocol/routes/index.ts";
 import { newNetwork } from "../../support/addresses.ts";
 import { type RunningApplication, startApplication } from "../../support/application.mjs";
 import { Browser } from "../../support/crowd/browser.ts";

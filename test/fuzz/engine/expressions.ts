@@ -10,7 +10,7 @@ import { longestPassMs } from "./duration.ts";
  * The directories whose expressions are checked. Expressions in `cli` and `agent/config` see only the operator's own
  * input.
  */
-const dirs = ["agent", "lib", "registrator", "template"];
+const dirs = ["agent", "lib", "protocol", "registrator", "status", "template"];
 const left = /\.(?:test|sim|bench)\.ts$|\/testing\/|^agent\/(?:config|sim|ui)\/|^lib\/address-templates\//;
 
 /** Expressions that are slow only on inputs longer than any that they receive. */

@@ -1,10 +1,11 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: it is the syntax of the texts
+
+import { parseEnvFile } from "../../../lib/compose/env-file.ts";
+import { interpolate } from "../../../lib/compose/variables.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { plainYaml, readYamlDocuments } from "../../../lib/yaml/index.ts";
-import { parseEnvFile } from "../../../registrator/sources/compose/env-file.ts";
 import type { ProjectFiles } from "../../../registrator/sources/compose/files.ts";
 import { readProject } from "../../../registrator/sources/compose/project.ts";
-import { interpolate } from "../../../registrator/sources/compose/variables.ts";
 import { filesIn } from "../samples.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";
 

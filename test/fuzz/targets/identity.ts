@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
+import { decodeJoinToken, encodeJoinToken } from "../../../agent/enrollment/identity/join-token.ts";
+import { decodeBoundJoinRequest, decodeJoinRequest } from "../../../agent/enrollment/identity/messages.ts";
 import { parseJwt } from "../../../agent/security/authorization/acl/login/jwt.ts";
-import { decodeJoinToken, encodeJoinToken } from "../../../agent/security/identity/join-token.ts";
-import { decodeBoundJoinRequest, decodeJoinRequest } from "../../../agent/security/identity/messages.ts";
 import { decodeNames } from "../../../lib/x509/alternative-names.ts";
 import { createSigningRequest, readSigningRequest } from "../../../lib/x509/signing-request.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";

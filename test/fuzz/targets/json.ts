@@ -1,6 +1,6 @@
 import { decodeTextInSteps } from "../../../agent/http/handler/body.ts";
-import { readExport } from "../../../lib/formats/kv-export.ts";
 import { bodyLimits, encodeJson, findJsonSyntaxError, parseBody, parseFirstJson } from "../../../lib/json/index.ts";
+import { readExport } from "../../../protocol/kv-export.ts";
 import { filesIn, filled } from "../samples.ts";
 import { catchExpected, inPasses, type Target, withCode } from "../target.ts";
 

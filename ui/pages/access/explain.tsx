@@ -1,6 +1,11 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../lib/api/index.ts";
+import type {
+	AclExplainedList,
+	AclExplainedNeed,
+	AclExplainedRule,
+	AclExplanation,
+} from "../../../protocol/api/index.ts";
 import { explainAccess } from "../../api/access.ts";
 import { CopyButton } from "../../components/copy.tsx";
 import { Form } from "../../components/form.tsx";

@@ -1,4 +1,4 @@
-import type { AclExplainRequest } from "../../../lib/api/index.ts";
+import type { AclExplainRequest } from "../../../protocol/api/index.ts";
 import type { AclObject, Editable, Kind } from "../../api/access.ts";
 import { type Field, splitList, type Values } from "../../components/fields.ts";
 

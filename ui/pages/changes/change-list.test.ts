@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { TimelineEntry } from "../../../lib/api/index.ts";
+import type { TimelineEntry } from "../../../protocol/api/index.ts";
 import { groupChanges, withNewest, withOlder } from "./change-list.ts";
 
 const entry = (id: number, fields: Partial<TimelineEntry> = {}): TimelineEntry => ({

@@ -1,6 +1,6 @@
-import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../lib/api/index.ts";
-import { extractCause } from "../../../lib/api/verdict/service-rows.ts";
-import { parseDeploymentKey } from "../../../lib/catalog/deployments.ts";
+import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../protocol/api/index.ts";
+import { parseDeploymentKey } from "../../../protocol/catalog/deployments.ts";
+import { extractCause } from "../../../status/service-rows.ts";
 import { isLoss } from "../../situation.ts";
 
 /** The changes that the page has read, newest first. */

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { stateOfCheck, type TimelineEntry } from "../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import { stateOfCheck, type TimelineEntry } from "../../../protocol/api/index.ts";
+import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import { baseName, parentFolder } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
 import { denialFor } from "../../api/permissions.ts";

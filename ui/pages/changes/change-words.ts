@@ -1,4 +1,4 @@
-import { isMaintenanceCheck, type TimelineEntry } from "../../../lib/api/index.ts";
+import { isMaintenanceCheck, type TimelineEntry } from "../../../protocol/api/index.ts";
 import { lostServers } from "../../api/situation.ts";
 import { checkName } from "../../components/checks.tsx";
 import { formatTime } from "../../components/time.tsx";

@@ -1,6 +1,6 @@
-import type { TimelineEntry } from "../../../lib/api/index.ts";
 import { describeDuration } from "../../../lib/duration.ts";
-import { type IncidentEvent, parseIncidentKey, parseIncidentNote } from "../../../lib/routes/incidents.ts";
+import type { TimelineEntry } from "../../../protocol/api/index.ts";
+import { type IncidentEvent, parseIncidentKey, parseIncidentNote } from "../../../protocol/routes/incidents.ts";
 import { StateText } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
 import { formatExactTime, formatTime } from "../../components/time.tsx";

@@ -1,4 +1,4 @@
-import type { AutopilotState } from "../../../lib/api/index.ts";
+import type { AutopilotState } from "../../../protocol/api/index.ts";
 import { type Cluster, type ReadFailure, readCluster } from "../../api/cluster.ts";
 import { useLive } from "../../api/live.ts";
 import { lostServers } from "../../api/situation.ts";

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { Keyring } from "../../../lib/api/index.ts";
+import type { Keyring } from "../../../protocol/api/index.ts";
 import { changeKeyring, readKeyring } from "../../api/cluster.ts";
 import { denialFor } from "../../api/permissions.ts";
 import { describeError } from "../../api/request.ts";

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { AgentMember } from "../../../lib/api/index.ts";
+import type { AgentMember } from "../../../protocol/api/index.ts";
 import { forceLeave, measureReachability } from "../../api/cluster.ts";
 import { describeVersion, isServer } from "../../api/members.ts";
 import { denialFor } from "../../api/permissions.ts";

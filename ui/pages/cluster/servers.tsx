@@ -1,4 +1,4 @@
-import type { AgentMember, AutopilotState } from "../../../lib/api/index.ts";
+import type { AgentMember, AutopilotState } from "../../../protocol/api/index.ts";
 import { removeServer, type Server, transferLeadership } from "../../api/cluster.ts";
 import { describeVersion } from "../../api/members.ts";
 import { denialFor } from "../../api/permissions.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { AutopilotState } from "../../../lib/api/index.ts";
+import type { AutopilotState } from "../../../protocol/api/index.ts";
 import { describeLag, formatFailureTolerance, toleranceAdvice } from "./tolerance.ts";
 
 const state = (FailureTolerance: number, healthy: readonly boolean[]) => {

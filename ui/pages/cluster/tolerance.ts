@@ -1,4 +1,4 @@
-import type { AutopilotState } from "../../../lib/api/index.ts";
+import type { AutopilotState } from "../../../protocol/api/index.ts";
 
 /** Describes how many servers can fail. */
 export function formatFailureTolerance({ FailureTolerance: count }: Pick<AutopilotState, "FailureTolerance">): string {

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import type { KvPage, KvPageEntry } from "../../../lib/api/index.ts";
+import type { KvPage, KvPageEntry } from "../../../protocol/api/index.ts";
 import { baseName } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";

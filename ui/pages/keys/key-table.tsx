@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { KvPageEntry } from "../../../lib/api/index.ts";
+import type { KvPageEntry } from "../../../protocol/api/index.ts";
 import { isFolder } from "../../api/key-names.ts";
 import { readKey } from "../../api/keys.ts";
 import { useRead } from "../../api/live.ts";

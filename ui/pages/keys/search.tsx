@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import type { KvPageEntry } from "../../../lib/api/index.ts";
+import type { KvPageEntry } from "../../../protocol/api/index.ts";
 import { searchKeys } from "../../api/keys.ts";
 import { describeError } from "../../api/request.ts";
 import { SearchField } from "../../components/choices.tsx";

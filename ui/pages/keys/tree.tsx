@@ -1,9 +1,9 @@
 import { signal, useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import type { KvPage } from "../../../lib/api/index.ts";
-import { usePolled } from "../../api/consumers.ts";
+import type { KvPage } from "../../../protocol/api/index.ts";
 import { baseName, isFolder } from "../../api/key-names.ts";
 import { readFolder, readKeysIndex } from "../../api/keys.ts";
+import { usePolled } from "../../api/tools.ts";
 import { Icon } from "../../components/icon.tsx";
 import { linkToKey } from "./link.ts";
 

@@ -1,4 +1,4 @@
-import type { BriefNodeSummary } from "../../../lib/api/index.ts";
+import type { BriefNodeSummary } from "../../../protocol/api/index.ts";
 import type { State } from "../../health.ts";
 import type { LostServerInfo } from "../../situation.ts";
 

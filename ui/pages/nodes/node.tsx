@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
-import { stateOfChecks } from "../../../lib/api/instance-state.ts";
-import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import { stateOfChecks } from "../../../protocol/api/instance-state.ts";
+import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import { type BriefNode, useFullChecks, useNode } from "../../api/catalog.ts";
 import { staleness } from "../../api/live.ts";
 import { describeVersion, isServer, useMembers } from "../../api/members.ts";

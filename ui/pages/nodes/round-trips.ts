@@ -1,4 +1,4 @@
-import { type NodeCoordinate, roundTripSeconds } from "../../../lib/api/index.ts";
+import { type NodeCoordinate, roundTripSeconds } from "../../../protocol/api/index.ts";
 import { useRead } from "../../api/live.ts";
 import { fetchJson } from "../../api/request.ts";
 

@@ -1,4 +1,4 @@
-import type { SessionLocks } from "../../../lib/api/index.ts";
+import type { SessionLocks } from "../../../protocol/api/index.ts";
 import { useLive } from "../../api/live.ts";
 import { fetchJson } from "../../api/request.ts";
 import { DestroySession, sessionTitle } from "../../components/destroy-session.tsx";

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
-import { isCrashCode } from "../../../lib/api/consumers.ts";
-import type { Problem } from "../../../lib/api/index.ts";
-import { selectShownProblems } from "../../../lib/api/verdict/shown-problems.ts";
+import type { Problem } from "../../../protocol/api/index.ts";
+import { isCrashCode } from "../../../protocol/api/tools.ts";
+import { selectShownProblems } from "../../../status/shown-problems.ts";
 import { problems, services, verdict } from "../../api/situation.ts";
 import { withShortDefaultReason } from "../../cause.ts";
 import { Section } from "../../components/page.tsx";

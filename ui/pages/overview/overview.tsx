@@ -8,8 +8,8 @@ import { isRoutine } from "../changes/change-list.ts";
 import { ChangeRows } from "../changes/change-rows.tsx";
 import { buildNodeStates } from "../nodes/node-states.ts";
 import { Attention } from "./attention.tsx";
+import { VerdictCard } from "./status-card.tsx";
 import { Totals } from "./totals.tsx";
-import { VerdictCard } from "./verdict-card.tsx";
 
 const changesMax = 6;
 

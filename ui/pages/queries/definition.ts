@@ -1,4 +1,4 @@
-import type { PreparedQuery } from "../../../lib/api/index.ts";
+import type { PreparedQuery } from "../../../protocol/api/index.ts";
 import { type Field, splitList, type Values } from "../../components/fields.ts";
 
 /** The only type of query template that exists. It matches all names that begin with the query's name. */

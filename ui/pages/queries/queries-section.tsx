@@ -1,4 +1,4 @@
-import type { PreparedQuery } from "../../../lib/api/index.ts";
+import type { PreparedQuery } from "../../../protocol/api/index.ts";
 import { useLive } from "../../api/live.ts";
 import { readQueries } from "../../api/queries.ts";
 import { isAnonymous } from "../../api/token.ts";

@@ -1,4 +1,4 @@
-import type { PreparedQuery } from "../../../lib/api/index.ts";
+import type { PreparedQuery } from "../../../protocol/api/index.ts";
 import { denialBeforeName, denialFor } from "../../api/permissions.ts";
 import { deleteQuery, saveQuery } from "../../api/queries.ts";
 import { confirmAction } from "../../components/action.tsx";

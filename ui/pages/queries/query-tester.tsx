@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../../lib/api/index.ts";
+import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../../protocol/api/index.ts";
 import { type QueryTestResult as Result, tryQuery } from "../../api/queries.ts";
 import { Form } from "../../components/form.tsx";
 import { linkTo } from "../../router.ts";

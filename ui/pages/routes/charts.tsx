@@ -1,8 +1,8 @@
 import { type Signal, useSignal } from "@preact/signals";
-import type { TrafficReport } from "../../../lib/api/index.ts";
-import type { MergedRoute } from "../../../lib/routes/merge.ts";
-import { usePolled } from "../../api/consumers.ts";
+import type { TrafficReport } from "../../../protocol/api/index.ts";
+import type { MergedRoute } from "../../../protocol/routes/merge.ts";
 import { fetchJson } from "../../api/request.ts";
+import { usePolled } from "../../api/tools.ts";
 import { axisTop, buildChart, type Chart, type Point, polylinePoints } from "./history.ts";
 
 /** The charts of a route: the field of `Point` that each one plots, and its title. */

@@ -1,7 +1,7 @@
-import type { LoggedRequest, RequestLog } from "../../../lib/api/index.ts";
-import { logNotices } from "../../../lib/routes/log-notices.ts";
-import { usePolled } from "../../api/consumers.ts";
+import type { LoggedRequest, RequestLog } from "../../../protocol/api/index.ts";
+import { logNotices } from "../../../protocol/routes/log-notices.ts";
 import { fetchJson } from "../../api/request.ts";
+import { usePolled } from "../../api/tools.ts";
 import { Time } from "../../components/time.tsx";
 import { capitalize } from "../../words.ts";
 

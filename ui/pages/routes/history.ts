@@ -1,5 +1,5 @@
-import type { TrafficHistory, TrafficReport, TrafficSeries } from "../../../lib/api/index.ts";
-import type { MergedRoute } from "../../../lib/routes/merge.ts";
+import type { TrafficHistory, TrafficReport, TrafficSeries } from "../../../protocol/api/index.ts";
+import type { MergedRoute } from "../../../protocol/routes/merge.ts";
 
 /** The values of a chart at one time step. Requests and errors are rates per second. */
 export type Point = Record<Exclude<keyof TrafficSeries, "GaveUp">, number>;

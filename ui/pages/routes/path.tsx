@@ -1,8 +1,8 @@
 import { type ComponentChildren, Fragment } from "preact";
-import { isDrainReason, type RouteInstanceReport } from "../../../lib/api/index.ts";
-import { stateOfInstance } from "../../../lib/api/instance-state.ts";
-import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
-import { certificateText, describeRequestPaths, type MergedRoute } from "../../../lib/routes/merge.ts";
+import { isDrainReason, type RouteInstanceReport } from "../../../protocol/api/index.ts";
+import { stateOfInstance } from "../../../protocol/api/instance-state.ts";
+import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
+import { certificateText, describeRequestPaths, type MergedRoute } from "../../../protocol/routes/merge.ts";
 import { type BriefCheck, type BriefEntry, instanceKey } from "../../api/catalog.ts";
 import { useRead } from "../../api/live.ts";
 import { fetchJson } from "../../api/request.ts";

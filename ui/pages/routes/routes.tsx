@@ -1,5 +1,5 @@
-import { balancerCodes } from "../../../lib/api/problems.ts";
-import { certificateText, type MergedRoute } from "../../../lib/routes/merge.ts";
+import { balancerCodes } from "../../../protocol/api/problems.ts";
+import { certificateText, type MergedRoute } from "../../../protocol/routes/merge.ts";
 import { useDevProxy } from "../../api/dev.ts";
 import { balancers, liveVerdict, problems, routes } from "../../api/situation.ts";
 import { Command } from "../../components/copy.tsx";

@@ -1,9 +1,9 @@
 import { useEffect } from "preact/hooks";
-import type { TrafficReport } from "../../../lib/api/index.ts";
-import { trafficSubjectsMax } from "../../../lib/api/traffic.ts";
-import type { MergedRoute } from "../../../lib/routes/merge.ts";
-import { usePolled } from "../../api/consumers.ts";
+import type { TrafficReport } from "../../../protocol/api/index.ts";
+import { trafficSubjectsMax } from "../../../protocol/api/traffic.ts";
+import type { MergedRoute } from "../../../protocol/routes/merge.ts";
 import { fetchJson } from "../../api/request.ts";
+import { usePolled } from "../../api/tools.ts";
 import { axisTop, buildChart, polylinePoints } from "./history.ts";
 
 /** The routes whose rows are rendered. A long list renders only the rows near the viewport. */

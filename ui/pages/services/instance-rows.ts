@@ -1,5 +1,5 @@
-import type { TimelineEntry } from "../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import type { TimelineEntry } from "../../../protocol/api/index.ts";
+import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import { type BriefEntry, instanceKey } from "../../api/catalog.ts";
 import { instanceState } from "../../api/situation.ts";
 import { metaPairs } from "../../components/facts.tsx";

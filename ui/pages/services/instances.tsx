@@ -1,11 +1,11 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { describeFileUses, findFileUses } from "../../../lib/api/file-uses.ts";
-import type { Tool } from "../../../lib/api/index.ts";
+import { describeFileUses, findFileUses } from "../../../protocol/api/file-uses.ts";
+import type { Tool } from "../../../protocol/api/index.ts";
 import { type BriefEntry, useFullChecks } from "../../api/catalog.ts";
-import { usePolled } from "../../api/consumers.ts";
 import { fetchJson } from "../../api/request.ts";
 import { ejectionOf, lostServers } from "../../api/situation.ts";
+import { usePolled } from "../../api/tools.ts";
 import { Outputs, worstFirst } from "../../components/checks.tsx";
 import { CopyButton } from "../../components/copy.tsx";
 import { applyFilter, currentFilter, FilterBar } from "../../components/filter.tsx";

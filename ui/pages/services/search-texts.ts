@@ -1,7 +1,7 @@
 import type { Signal } from "@preact/signals";
 import { useLayoutEffect } from "preact/hooks";
-import type { NodeSummary } from "../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import type { NodeSummary } from "../../../protocol/api/index.ts";
+import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import { type Live, notLoaded } from "../../api/live.ts";
 import { useLiveList } from "../../api/live-list.ts";
 import { metaPairs } from "../../components/facts.tsx";

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
-import type { Tool, ToolFile } from "../../../lib/api/index.ts";
-import { usePolled } from "../../api/consumers.ts";
+import type { Tool, ToolFile } from "../../../protocol/api/index.ts";
 import { fetchJson } from "../../api/request.ts";
+import { usePolled } from "../../api/tools.ts";
 import { Command } from "../../components/copy.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { Badge, StateText } from "../../components/state.tsx";

@@ -1,6 +1,6 @@
-import type { CheckStatus } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { anything, decodeBody, objectOf, text } from "../../../../lib/json/index.ts";
+import type { CheckStatus } from "../../../../protocol/api/index.ts";
 import { assertScriptsAllowed, buildStandaloneCheck, checkFields, parseStatus } from "../../../registration/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { jsonBody } from "../../handler/body.ts";

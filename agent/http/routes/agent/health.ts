@@ -1,6 +1,6 @@
-import { isMaintenanceCheck } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Encodable } from "../../../../lib/json/index.ts";
+import { isMaintenanceCheck } from "../../../../protocol/api/index.ts";
 import type { LocalCheck, LocalService } from "../../../local/index.ts";
 import { agentServiceJson, newRecord } from "../../../structs/index.ts";
 import { authorize } from "../../handler/authorize.ts";

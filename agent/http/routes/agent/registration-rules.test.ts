@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { outsideHeader } from "../../../../lib/routes/web-ui.ts";
+import { outsideHeader } from "../../../../protocol/routes/web-ui.ts";
 import { loadAgentConfig } from "../../../config/index.ts";
 import { parseServiceRegistration } from "../../../registration/index.ts";
 import { httpConfig } from "../../../runtime/listening.ts";

@@ -1,7 +1,7 @@
-import type { KvChanges } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { readExport } from "../../../../lib/formats/kv-export.ts";
 import { bodyLimits, decodeBody, listOf, text } from "../../../../lib/json/index.ts";
+import type { KvChanges } from "../../../../protocol/api/index.ts";
+import { readExport } from "../../../../protocol/kv-export.ts";
 import type { KvChange, KvPreview } from "../../../endpoints/index.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

@@ -1,7 +1,7 @@
-import type { KvCheck } from "../../../../lib/api/index.ts";
 import { inSlices } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
+import type { KvCheck } from "../../../../protocol/api/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";

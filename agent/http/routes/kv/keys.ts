@@ -1,4 +1,4 @@
-import type { KvPage as KvPageJson } from "../../../../lib/api/index.ts";
+import type { KvPage as KvPageJson } from "../../../../protocol/api/index.ts";
 import type { KvPageEntry } from "../../../endpoints/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readKeyName } from "../../handler/key-name.ts";

@@ -1,8 +1,8 @@
-import { clusterStages } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { boolean, decodeBody, integer, listOf, objectOf, text } from "../../../../lib/json/index.ts";
+import { clusterStages } from "../../../../protocol/api/index.ts";
 import type { Endpoints, EnrollmentEndpoints, FollowReport, WriteOptions } from "../../../endpoints/index.ts";
-import { decodeBoundJoinRequest, decodeJoinToken } from "../../../security/identity/index.ts";
+import { decodeBoundJoinRequest, decodeJoinToken } from "../../../enrollment/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";

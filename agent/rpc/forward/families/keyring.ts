@@ -8,7 +8,7 @@ import type {
 	OperatorEndpoints,
 	WriteOptions,
 } from "../../../endpoints/index.ts";
-import { datacenterEntry } from "../../../security/identity/index.ts";
+import { datacenterEntry } from "../../../enrollment/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, toQueryMeta, toWriteOptions } from "../caller.ts";

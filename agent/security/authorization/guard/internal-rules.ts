@@ -1,7 +1,7 @@
-import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
 import { andThen, inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { forEachInSteps, someInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
+import type { BriefNodeSummary } from "../../../../protocol/api/index.ts";
 import { nodeDigests, type ServiceDigest, serviceDigests } from "../../../endpoints/index.ts";
 import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import { mayReadCheck, mayReadInstance, withView } from "./filter-results.ts";

@@ -1,7 +1,6 @@
 import { aclRules } from "./acl-rules.ts";
 import { agentsRules } from "./agents-rules.ts";
 import { catalogRules } from "./catalog-rules.ts";
-import { consumerRules } from "./consumer-rules.ts";
 import { enrollmentRules } from "./enrollment-rules.ts";
 import { coordinateRules, eventRules } from "./gossip-rules.ts";
 import { healthRules } from "./health-rules.ts";
@@ -12,6 +11,7 @@ import { queryRules } from "./query-rules.ts";
 import type { Rules } from "./rule.ts";
 import { sessionRules } from "./session-rules.ts";
 import { timelineRules } from "./timeline-rules.ts";
+import { consumerRules } from "./tool-rules.ts";
 import { txnRules } from "./txn-rules.ts";
 
 /**

@@ -1,8 +1,8 @@
-import { uncheckedTokenText } from "../../../../lib/api/matched-texts.ts";
 import { inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../../lib/errors.ts";
+import { uncheckedTokenText } from "../../../../protocol/api/matched-texts.ts";
 import type { AclTables, AclTokenRecord, HashSecret } from "../../../state/index.ts";
 import { anonymousToken, type DefaultPolicy, PermissionsCache, type TokenPermissions } from "../../policy/index.ts";
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";

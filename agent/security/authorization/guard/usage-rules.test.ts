@@ -1,10 +1,10 @@
 // The rules of `consumer-rules.ts` and `timeline-rules.ts` without a server.
 import { expect, test } from "vitest";
-import { deploymentKey } from "../../../../lib/catalog/deployments.ts";
-import { routeKeys } from "../../../../lib/routes/index.ts";
-import { consumerRules } from "./consumer-rules.ts";
+import { deploymentKey } from "../../../../protocol/catalog/deployments.ts";
+import { routeKeys } from "../../../../protocol/routes/index.ts";
 import { neededBy, neededOf, requesterWith, runStep } from "./testing/rule-steps.ts";
 import { timelineRules } from "./timeline-rules.ts";
+import { consumerRules } from "./tool-rules.ts";
 
 const state = {
 	enrollment: { admissions: () => [{ accessorIds: ["machine"] }] },

@@ -1,5 +1,4 @@
-import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
+import { middlewareSetName, type Settings, splitList } from "../../../../registrator/importers/index.ts";
 import type { Middleware } from "./middlewares.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { traefikContainerRouters } from "./traefik-container-routers.ts";

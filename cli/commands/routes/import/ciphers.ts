@@ -2,8 +2,9 @@
  * Translates `cipherSuites`. The balancer has a single list for all hosts, whereas Traefik has one per set of TLS
  * options.
  */
-import { allCiphers, knownCiphers, tlsSuites } from "../../../../lib/tls/index.ts";
-import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
+import { allCiphers, knownCiphers } from "../../../../balancer/settings/index.ts";
+import { tlsSuites } from "../../../../lib/tls/index.ts";
+import { type Settings, splitList } from "../../../../registrator/importers/index.ts";
 import type { TraefikSetup } from "./setup.ts";
 
 /**

@@ -2,8 +2,7 @@
  * Handles routers that are defined in Traefik's files but point at containers. Only the registrator knows the
  * containers' addresses, so these routers are converted to labels, which it receives in `DISCO_TRAEFIK_ROUTERS`.
  */
-import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
+import { middlewareSetName, type Settings, splitList } from "../../../../registrator/importers/index.ts";
 import type { ContainerTarget } from "./container-targets.ts";
 import type { Middleware } from "./middlewares.ts";
 

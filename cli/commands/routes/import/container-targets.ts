@@ -1,10 +1,14 @@
 /** Finds the containers that file-defined routers point at. */
-import type { Container } from "../../../../registrator/docker/container.ts";
-import { dockerNames } from "../../../../registrator/mapping/labels/neighbours.ts";
-import { defaultName } from "../../../../registrator/mapping/labels/traefik-default-rule.ts";
-import { enableLabel } from "../../../../registrator/mapping/labels/traefik-labels.ts";
-import { parseRule } from "../../../../registrator/mapping/labels/traefik-rule.ts";
-import { isFalse, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+
+import {
+	defaultName,
+	dockerNames,
+	enableLabel,
+	isFalse,
+	parseRule,
+	type Settings,
+} from "../../../../registrator/importers/index.ts";
+import type { Container } from "../../../../registrator/index.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 

@@ -1,10 +1,17 @@
 /** Extracts information about Traefik and the containers behind it from the output of `docker inspect`. */
-import type { Container } from "../../../../registrator/docker/container.ts";
-import { Neighbourhood } from "../../../../registrator/mapping/labels/index.ts";
-import { isTraefik } from "../../../../registrator/mapping/labels/traefik-labels.ts";
-import type { Settings, TraefikSettings } from "../../../../registrator/mapping/labels/translation.ts";
-import { metadataSpelling } from "../../../../registrator/mapping/metadata.ts";
-import { type MappingOptions, servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
+
+import {
+	isTraefik,
+	Neighbourhood,
+	type Settings,
+	type TraefikSettings,
+} from "../../../../registrator/importers/index.ts";
+import {
+	type Container,
+	type MappingOptions,
+	metadataSpelling,
+	servicesFromContainer,
+} from "../../../../registrator/index.ts";
 import { valueAtPath } from "./tree.ts";
 
 /** These options produce the same service names and routes as the registrator in disco-edge. */

@@ -2,7 +2,7 @@ import { parse as parseToml, TomlError } from "smol-toml";
 import { findJsonSyntaxError } from "../../../../lib/json/index.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
 import { plainYaml, readYamlDocuments } from "../../../../lib/yaml/index.ts";
-import { ruleFunctions } from "../../../../registrator/mapping/labels/traefik-default-rule.ts";
+import { ruleFunctions } from "../../../../registrator/importers/index.ts";
 import { sprigDictFunctions } from "../../../../template/functions/sprig/dicts.ts";
 import { sprigListFunctions } from "../../../../template/functions/sprig/lists.ts";
 import { sprigMathFunctions } from "../../../../template/functions/sprig/math.ts";

@@ -1,14 +1,16 @@
-import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import { enableLabel } from "../../../../registrator/mapping/labels/traefik-labels.ts";
-import { middlewareSetName, tlsSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/mapping/labels/traefik-router.ts";
 import {
+	displayName,
+	enableLabel,
 	isFalse,
 	isTrue,
+	middlewareSetName,
 	type Options,
+	plainEntryPoint,
 	type Settings,
+	secureEntryPoint,
 	splitList,
-} from "../../../../registrator/mapping/labels/translation.ts";
+	tlsSetName,
+} from "../../../../registrator/importers/index.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 

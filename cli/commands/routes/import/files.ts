@@ -1,9 +1,9 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { DiscoError } from "../../../../lib/errors.ts";
+import { describeFileError } from "../../../../lib/node/file-reason.ts";
 import type { CommandIo } from "../../../command.ts";
 import { readDataArgument } from "../../../input/data-argument.ts";
-import { describeFileError } from "../../../output/file-reason.ts";
 import type { InputFile } from "./document.ts";
 import { invalidImport } from "./tree.ts";
 

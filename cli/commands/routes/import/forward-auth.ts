@@ -1,6 +1,4 @@
-import { parseForwardAuthAddress } from "../../../../registrator/mapping/labels/middleware-options.ts";
-import { dockerNames } from "../../../../registrator/mapping/labels/neighbours.ts";
-import type { Neighbours } from "../../../../registrator/mapping/labels/translation.ts";
+import { dockerNames, type Neighbours, parseForwardAuthAddress } from "../../../../registrator/importers/index.ts";
 import type { Middleware } from "./middlewares.ts";
 import type { TraefikSetup } from "./setup.ts";
 

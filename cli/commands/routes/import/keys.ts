@@ -1,7 +1,7 @@
 import { formatOptionSet } from "../../../../balancer/index.ts";
 import type { TxnKvOperation } from "../../../../client/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { routeKeys } from "../../../../lib/routes/index.ts";
+import { routeKeys } from "../../../../protocol/routes/index.ts";
 import type { Provider } from "./middlewares.ts";
 import type { Plan } from "./plan.ts";
 

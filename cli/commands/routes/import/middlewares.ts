@@ -1,6 +1,9 @@
-import { readSharedMiddlewares, serializeSettings } from "../../../../registrator/mapping/labels/traefik-labels.ts";
-import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import {
+	middlewareSetName,
+	readSharedMiddlewares,
+	type Settings,
+	serializeSettings,
+} from "../../../../registrator/importers/index.ts";
 import type { TraefikSetup } from "./setup.ts";
 
 /** Where Traefik reads a definition from: a configuration `file`, or the labels of a `docker` container. */

@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 import { expect, test } from "vitest";
 import { parseContainer } from "../../../../registrator/docker/container.ts";
-import { parseTraefikSettings } from "../../../../registrator/mapping/labels/index.ts";
+import { parseTraefikSettings } from "../../../../registrator/importers/index.ts";
 import { servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
 import { type ContainerDraft, inspectResponse } from "../../../../registrator/testing/containers.ts";
 import { plainMapping } from "../../../../registrator/testing/mapping.ts";

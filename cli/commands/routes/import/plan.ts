@@ -1,10 +1,15 @@
 import { parseSet } from "../../../../balancer/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { parseTraefikSettings } from "../../../../registrator/mapping/labels/index.ts";
-import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import { tlsSetName, translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { type Neighbours, type Options, splitList } from "../../../../registrator/mapping/labels/translation.ts";
-import { problemText } from "../../../../registrator/mapping/route-keys.ts";
+import { problemText } from "../../../../protocol/routes/meta-keys.ts";
+import {
+	displayName,
+	type Neighbours,
+	type Options,
+	parseTraefikSettings,
+	splitList,
+	tlsSetName,
+	translateMiddleware,
+} from "../../../../registrator/importers/index.ts";
 import { redirectsAllHosts } from "./catch-all.ts";
 import { ciphersVariable } from "./ciphers.ts";
 import { type ContainerRouter, routersVariable } from "./container-routers.ts";

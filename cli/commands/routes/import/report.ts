@@ -1,6 +1,6 @@
-import { routeKeys } from "../../../../lib/routes/index.ts";
 import { showInvisible } from "../../../../lib/text/index.ts";
-import { isAddressKey } from "../../../../registrator/mapping/route-keys.ts";
+import { routeKeys } from "../../../../protocol/routes/index.ts";
+import { isAddressKey } from "../../../../protocol/routes/meta-keys.ts";
 import type { Plan } from "./plan.ts";
 import type { Changes } from "./store.ts";
 

@@ -1,21 +1,20 @@
 /** Translates the routers in dynamic files, using the same functions as for routers in labels. */
 import { hash } from "node:crypto";
-import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import { translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { listRouteProblems } from "../../../../protocol/routes/meta-keys.ts";
 import {
+	anyHost,
 	buildRouterRoutes,
-	resolveRouterConflicts,
-} from "../../../../registrator/mapping/labels/traefik-priorities.ts";
-import { type TranslatedRouter, translateRouter } from "../../../../registrator/mapping/labels/traefik-router.ts";
-import { anyHost } from "../../../../registrator/mapping/labels/traefik-rule.ts";
-import {
+	displayName,
 	metaByPort,
 	type Options,
+	resolveRouterConflicts,
 	type Settings,
 	splitList,
-} from "../../../../registrator/mapping/labels/translation.ts";
-import { fitRoutesIntoMeta, pairsMax } from "../../../../registrator/mapping/meta.ts";
-import { listRouteProblems } from "../../../../registrator/mapping/route-keys.ts";
+	type TranslatedRouter,
+	translateMiddleware,
+	translateRouter,
+} from "../../../../registrator/importers/index.ts";
+import { fitRoutesIntoMeta, pairsMax } from "../../../../registrator/index.ts";
 import type { ContainerRouter } from "./container-routers.ts";
 import { hasOwnRouterAt } from "./container-targets.ts";
 import { readEntryPoints } from "./entry-points.ts";

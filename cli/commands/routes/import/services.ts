@@ -1,7 +1,12 @@
-import { checkLabels, displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import { table } from "../../../../registrator/mapping/labels/table.ts";
-import type { Service } from "../../../../registrator/mapping/labels/traefik-service.ts";
-import { isTrue, type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
+import {
+	checkLabels,
+	displayName,
+	isTrue,
+	type Service,
+	type Settings,
+	splitList,
+	table,
+} from "../../../../registrator/importers/index.ts";
 import { type ContainerTarget, containersNamed, resolveDockerService, resolveUrlTarget } from "./container-targets.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";

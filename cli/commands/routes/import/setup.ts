@@ -1,8 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { type Container, parseContainer } from "../../../../registrator/docker/container.ts";
-import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import { isTraefik, serializeSettings } from "../../../../registrator/mapping/labels/traefik-labels.ts";
-import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { displayName, isTraefik, type Settings, serializeSettings } from "../../../../registrator/importers/index.ts";
+import { type Container, parseContainer } from "../../../../registrator/index.ts";
 import type { CommandIo } from "../../../command.ts";
 import { parseContainerEnv, readCommandLineSettings } from "./containers.ts";
 import { type InputFile, isDockerInspectOutput, parseDocument } from "./document.ts";

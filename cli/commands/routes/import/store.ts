@@ -1,8 +1,8 @@
 import { type Client, kvBytes, type TxnOperation } from "../../../../client/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { externalNode, routeKeys } from "../../../../lib/routes/index.ts";
-import { isTranslated } from "../../../../lib/routes/translated-routers.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
+import { externalNode, routeKeys } from "../../../../protocol/routes/index.ts";
+import { isTranslated } from "../../../../protocol/routes/translated-routers.ts";
 import { externalRouteOperations, readExternalInstances, withStaleInstancesRemoved } from "../external.ts";
 import { planKeyChanges, type StoredKey } from "./keys.ts";
 import type { Plan } from "./plan.ts";

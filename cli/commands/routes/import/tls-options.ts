@@ -1,5 +1,4 @@
-import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import type { Options, Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { displayName, type Options, type Settings } from "../../../../registrator/importers/index.ts";
 import { allowedCiphers, commonCiphers } from "./ciphers.ts";
 import type { TraefikSetup } from "./setup.ts";
 

@@ -1,4 +1,4 @@
-import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import type { Settings } from "../../../../registrator/importers/index.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings } from "./tree.ts";
 

@@ -1,7 +1,6 @@
 /** Helpers for reading parsed Traefik files, whose keys are case-insensitive. */
 import { DiscoError } from "../../../../lib/errors.ts";
-import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { displayName, type Settings } from "../../../../registrator/importers/index.ts";
 
 /** Matches the keys whose mere presence enables a feature, even with an empty map as their value, as in `tls: {}`. */
 const featureKeyPattern =

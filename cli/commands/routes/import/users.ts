@@ -1,8 +1,8 @@
 import { parseUsers } from "../../../../balancer/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { routeKeys } from "../../../../lib/routes/index.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
-import { splitList } from "../../../../registrator/mapping/labels/translation.ts";
+import { routeKeys } from "../../../../protocol/routes/index.ts";
+import { splitList } from "../../../../registrator/importers/index.ts";
 import type { Middleware } from "./middlewares.ts";
 
 export type ReadFile = (path: string) => Promise<Uint8Array>;

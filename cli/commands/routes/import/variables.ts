@@ -1,7 +1,11 @@
-import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
-import { parseDefaultRule } from "../../../../registrator/mapping/labels/traefik-default-rule.ts";
-import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/mapping/labels/traefik-router.ts";
-import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
+import {
+	displayName,
+	parseDefaultRule,
+	plainEntryPoint,
+	type Settings,
+	secureEntryPoint,
+	splitList,
+} from "../../../../registrator/importers/index.ts";
 import { TemplateError } from "../../../../template/gotmpl/index.ts";
 import { readEntryPoints } from "./entry-points.ts";
 import { usesV3RuleSyntax } from "./rule-syntax.ts";

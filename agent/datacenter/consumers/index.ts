@@ -1,7 +1,0 @@
-export { parseTrafficQuestion, routeTrafficBody } from "./balancer-traffic.ts";
-export { toBalancerTurn, turnBody, turnBytesMax } from "./balancer-turn.ts";
-export { CommitTimes } from "./commit-times.ts";
-export { consumerEndpoints } from "./consumer-endpoints.ts";
-export { ConsumerLog } from "./consumer-log.ts";
-export { announcementBody, announcementBytesMax, encodeRenewal, parseSubject, toAnnouncement } from "./report.ts";
-export { turnWaitMs } from "./request-relay.ts";

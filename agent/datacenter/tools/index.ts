@@ -1,0 +1,7 @@
+export { parseTrafficQuestion, routeTrafficBody } from "./balancer-traffic.ts";
+export { toBalancerTurn, turnBody, turnBytesMax } from "./balancer-turn.ts";
+export { CommitTimes } from "./commit-times.ts";
+export { announcementBody, announcementBytesMax, encodeRenewal, parseSubject, toAnnouncement } from "./report.ts";
+export { turnWaitMs } from "./request-relay.ts";
+export { consumerEndpoints } from "./tool-endpoints.ts";
+export { ConsumerLog } from "./tool-log.ts";

@@ -1,0 +1,42 @@
+import type { Tool } from "../../../protocol/api/index.ts";
+
+/** The kinds of tool that are missed if they stop reporting. */
+export type Role = "balancer" | "registrator" | "template";
+
+/**
+ * How long such a tool is listed as silent, unless another one replaces it. Nothing else shows that a disco-template is
+ * missing, so its warning lasts longer.
+ */
+export const silentRetentionMs: Readonly<Record<Role, number>> = {
+	balancer: 5 * 60_000,
+	registrator: 5 * 60_000,
+	template: 24 * 3_600_000,
+};
+
+/** `owesGoodbye` is true for a tool on this machine that has promised to say when it stops on purpose. */
+export function detectRole({ Name, Routes, Files }: Tool, owesGoodbye: boolean): Role | undefined {
+	if (Routes !== undefined) return "balancer";
+	if (owesGoodbye && Files.some(({ Destination }) => Destination !== "")) return "template";
+	return Name === "disco-registrator" ? "registrator" : undefined;
+}
+
+export function sharesFile(a: Tool, b: Tool): boolean {
+	const destinations = new Set(a.Files.map(({ Destination }) => Destination));
+	return b.Files.some(({ Destination }) => Destination !== "" && destinations.has(Destination));
+}
+
+/** Returns what is still known about a tool that has stopped reporting. */
+export function toSilentTool({ Name, ID, Host, Version, StartedAt, Node, Address, Files }: Tool, role: Role): Tool {
+	const silent = { Name, ID, Host, Version, StartedAt, Node, Address, Ready: false };
+
+	if (role === "template") {
+		const file = Files.find(({ Destination }) => Destination !== "")?.Destination;
+		const Summary = `it has died or hangs, so ${file} is no longer updated; start it again`;
+		// The status reports a tool that is not ready and has no `Problems` as a warning.
+		return { ...silent, Summary, Files: Files.map((each) => ({ ...each, State: "stale", Diff: "" })) };
+	}
+
+	const text = `the ${role} has stopped reporting`;
+	const advice = `check the ${role}'s log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentRetentionMs[role] / 60_000} minutes`;
+	return { ...silent, Summary: text, Files: [], Problems: [{ Code: `${role}-silent`, Text: text, Advice: advice }] };
+}

@@ -1,0 +1,139 @@
+import { expect, it } from "vitest";
+import { FakeClock } from "../../../lib/env/testing/index.ts";
+import type { ReceivedAnnouncement } from "../../../protocol/api/index.ts";
+import { ToolList } from "./tool-list.ts";
+
+const base = {
+	Name: "disco-template",
+	ID: "7",
+	Host: "a",
+	Version: "",
+	StartedAt: "",
+	Ready: true,
+	Summary: "",
+	Files: [],
+};
+
+/** Simulates a tool that reports for the given number of seconds. */
+function reported(change: Partial<ReceivedAnnouncement>, seconds = 10) {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1", base.Host);
+	const announce = (more = {}) => list.recordAnnouncement({ ...base, ...change, ...more }, "127.0.0.1", "");
+	announce();
+	for (let second = 0; second < seconds; second++) {
+		clock.advance(1_000);
+		announce();
+	}
+	const after = (ms: number) => {
+		clock.advance(ms);
+		return list.current().map(({ Problems, Routes }) => Problems?.[0]?.Code ?? (Routes ? "balancer" : "tool"));
+	};
+	return { announce, after };
+}
+
+it.each([
+	[5_000, 5_000],
+	[undefined, 30_000],
+	[1e12, 30_000],
+	[-1, 1_000],
+])("keeps an announcement with ValidMs %s for %i ms", (ValidMs, keptMs) => {
+	const { after } = reported(ValidMs === undefined ? {} : { ValidMs });
+	expect([after(keptMs), after(1)]).toEqual([["tool"], []]);
+});
+
+it.each([
+	[{ Routes: [] }, "balancer-silent"],
+	[{ Name: "disco-registrator" }, "registrator-silent"],
+])("misses %o for five minutes", (change, code) => {
+	const { after } = reported({ ...change, ValidMs: 5_000 });
+	expect([after(6_000), after(290_000), after(5_000)]).toEqual([[code], [code], []]);
+});
+
+it.each([{}, { ID: "8", Host: "new-container" }])("stops missing a balancer when %o reports", (successor) => {
+	const { announce, after } = reported({ Routes: [], ValidMs: 5_000 });
+	after(6_000);
+	announce(successor);
+	expect(after(0)).toEqual(["balancer"]);
+});
+
+const Files = [{ Destination: "haproxy.cfg", State: "rendered" }] as unknown as ReceivedAnnouncement["Files"];
+const template = { Name: "disco-template", SaysGoodbye: true, ValidMs: 5_000, Files };
+const dayMs = 24 * 3_600_000;
+
+it("misses a vanished disco-template for a day", () => {
+	const { after } = reported(template);
+	expect([after(6_000), after(dayMs - 7_000), after(2_000)]).toEqual([["tool"], ["tool"], []]);
+});
+
+it.each<[string, Partial<ReceivedAnnouncement>, number?]>([
+	["has promised nothing, like disco-env", { SaysGoodbye: false }],
+	["runs on a laptop or in a container", { Host: "other" }],
+	["writes no file", { Files: [] }],
+	["has run only briefly", {}, 1],
+])("does not miss a disco-template that %s", (_, change, seconds) => {
+	expect(reported({ ...template, ...change }, seconds).after(6_000)).toEqual([]);
+});
+
+it("does not miss a disco-template after its goodbye", () => {
+	const { announce, after } = reported(template);
+	announce({ SaysGoodbye: false });
+	expect(after(6_000)).toEqual([]);
+});
+
+it.each([
+	["haproxy.cfg", 1],
+	["nginx.conf", 2],
+])("with a vanished disco-template and a new one that writes %s, lists %i tools", (Destination, count) => {
+	const { announce, after } = reported(template);
+	after(6_000);
+	announce({ ID: "new", Files: [{ ...Files[0], Destination }] });
+	expect(after(0)).toHaveLength(count);
+});
+
+it("drops a vanished disco-template to make room for a tool that runs", () => {
+	const { announce, after } = reported(template);
+	after(6_000);
+	const outcomes = Array.from({ length: 64 }, (_, at) => announce({ ID: `new${at}`, Files: [] }));
+	expect(new Set(outcomes)).toEqual(new Set(["stored"]));
+});
+
+it("does not miss a registrator that ran once", () => {
+	expect(reported({ Name: "disco-registrator", ValidMs: 5_000 }, 1).after(6_000)).toEqual([]);
+});
+
+it("renews only a valid announcement of the same process and token", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1");
+	list.recordAnnouncement({ ...base, StartedAt: new Date(9).toISOString(), ValidMs: 5_000 }, "127.0.0.1", "own");
+
+	clock.advance(4_000);
+	expect([list.renew("7-9", "other"), list.renew("7-8", "own"), list.renew("7-9", "own")]).toEqual([
+		false,
+		false,
+		true,
+	]);
+
+	clock.advance(5_000);
+	expect([list.current().length, list.version]).toEqual([1, 1]);
+
+	clock.advance(1);
+	expect(list.renew("7-9", "own")).toBe(false);
+});
+
+it("completes an update only from the announcement that it names, and within the limits", () => {
+	const list = new ToolList(new FakeClock(), "n1");
+	const change = (Index: number) => ({ Service: "web", Instance: "", Target: "", Since: 0, Index, Steps: [] });
+	const announce = (more: object) => list.recordAnnouncement({ ...base, ...more }, "127.0.0.1", "");
+	const keeping = (ChangesCount: number, Uses: number[] = []) => ({ Kept: { ChangesStart: 0, ChangesCount, Uses } });
+
+	const update = { Clock: 2, Updates: 1, Changes: [change(2)], ...keeping(1) };
+	expect(announce(update)).toBe("incomplete");
+	announce({ Clock: 1, Changes: [change(1)] });
+	expect([announce(update), announce(update)]).toEqual(["stored", "incomplete"]);
+	expect(list.current()[0]?.Changes).toEqual([change(1), change(2)]);
+
+	expect(announce({ Updates: 2, Changes: Array(99).fill(change(3)), ...keeping(2) })).toBe("incomplete");
+
+	announce({ Clock: 3, Files: [{ Uses: Array(300).fill({ Kind: "key", Name: "k".repeat(1_000) }) }] });
+	expect(announce({ Updates: 3, Files: [{ Uses: [] }], ...keeping(0, [0]) })).toBe("incomplete");
+});

@@ -1,0 +1,210 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Clock } from "../../../lib/env/index.ts";
+import { isLoopbackIp } from "../../../lib/net/loopback.ts";
+import type { ReceivedAnnouncement, Tool } from "../../../protocol/api/index.ts";
+import { completeTool, estimateClockOffset, shiftChanges, truncateText } from "./report.ts";
+import { detectRole, type Role, sharesFile, silentRetentionMs, toSilentTool } from "./silent-tools.ts";
+
+/** Bounds on how long an announcement is valid. One that specifies no time gets the maximum. */
+const validMsMin = 1_000;
+const validMsMax = 30_000;
+/** A tool whose held renewal was cut off stays listed for this long, so that it can announce itself again. */
+const reconnectMs = 3_000;
+/**
+ * A tool that has reported for less than this is not listed as silent when it stops, because it may have been a one-off
+ * run.
+ */
+const runningMsMin = 5_000;
+/**
+ * The maximum number of tools. Beyond it, a new tool is rejected unless `#makeRoom` can evict one that belongs to
+ * another token.
+ */
+const toolsMax = 64;
+
+/** The outcome of an announcement. An update is `incomplete` if this agent lacks the parts that it leaves out. */
+export type AnnouncementOutcome = "stored" | "too-many-tools" | "incomplete";
+
+interface Entry {
+	readonly tool: Tool;
+	/** The `Clock` of the latest announcement, by which an update refers to it. */
+	readonly clockMs: number | undefined;
+	/** The accessor ID of the tool's token, or an empty string if it has no token. */
+	readonly owner: string;
+	/** The difference between this agent's clock and the tool's. */
+	readonly clockOffsetMs: number;
+	readonly role: Role | undefined;
+	/** Whether the tool has stopped reporting, and is listed only as a warning. */
+	readonly isSilent: boolean;
+	/** The monotonic time of the tool's first announcement. */
+	readonly firstMs: number;
+	/** The monotonic time of its latest announcement or renewal. */
+	readonly lastMs: number;
+	/** The monotonic time at which the entry expires. */
+	readonly untilMs: number;
+	/** How long an announcement or a renewal is valid. */
+	readonly validMs: number;
+}
+
+/**
+ * Tracks disco's tools (such as the registrator and the balancer) that periodically announce their state to this agent.
+ * An announcement expires unless the tool repeats or renews it.
+ */
+export class ToolList {
+	readonly #clock: Clock;
+	readonly #node: string;
+	readonly #hostName: string | undefined;
+	readonly #entries = new Map<string, Entry>();
+	/** Changes when a tool appears, changes or disappears. */
+	version = 0;
+	/** Changes with `version`, except when only the traffic figures of routes have changed. */
+	stateVersion = 0;
+
+	constructor(clock: Clock, node: string, hostName?: string) {
+		this.#hostName = hostName;
+		this.#clock = clock;
+		this.#node = node;
+	}
+
+	/** Stores the state of a tool. */
+	recordAnnouncement(received: ReceivedAnnouncement, address: string, owner: string): AnnouncementOutcome {
+		const {
+			Clock: clockMs,
+			Changes: changes,
+			ValidMs: validMs = validMsMax,
+			Updates,
+			Kept,
+			SaysGoodbye = false,
+			...announcement
+		} = received;
+		// The key includes whether there is a token, so that a caller without one cannot replace the entry of a tool that
+		// has one.
+		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
+		const existing = this.#entries.get(key);
+
+		// Programs on this machine share the agent's clock.
+		const isLocal = isLoopbackIp(address);
+		const clockOffsetMs = isLocal ? 0 : estimateClockOffset(existing?.clockOffsetMs, clockMs, this.#clock.nowMs());
+		const sent = {
+			...announcement,
+			Node: this.#node,
+			Address: truncateText(address),
+			...(changes === undefined ? {} : { Changes: shiftChanges(changes, clockOffsetMs) }),
+		};
+
+		const hasBase = existing !== undefined && existing.clockMs === Updates && !existing.isSilent;
+		const completed = Kept !== undefined && hasBase ? completeTool(existing.tool, sent, Kept)?.tool : undefined;
+		const tool = Kept === undefined ? sent : completed;
+		if (tool === undefined) return "incomplete";
+
+		if (existing === undefined && this.#entries.size >= toolsMax && !this.#makeRoom(owner)) return "too-many-tools";
+		if (!isDeepStrictEqual(existing?.tool, tool)) {
+			this.version++;
+			if (existing === undefined || !isDeepStrictEqual(withoutTraffic(existing.tool), withoutTraffic(tool)))
+				this.stateVersion++;
+		}
+
+		const nowMs = this.#clock.monotonicMs();
+		const boundedValidMs = Math.min(Math.max(validMs, validMsMin), validMsMax);
+		// A held renewal of the same process may have extended the entry further.
+		const isSameProcess = existing?.isSilent === false && existing.tool.StartedAt === tool.StartedAt;
+		const untilMs = Math.max(nowMs + boundedValidMs, isSameProcess ? existing.untilMs : 0);
+		const times = { firstMs: existing?.firstMs ?? nowMs, lastMs: nowMs, untilMs, validMs: boundedValidMs };
+		// Laptops, and containers with a host name of their own, vanish without a goodbye every day.
+		const role = detectRole(tool, SaysGoodbye && tool.Host === this.#hostName);
+		this.#entries.set(key, { tool, owner, clockMs, clockOffsetMs, role, isSilent: false, ...times });
+		return "stored";
+	}
+
+	/**
+	 * Keeps a tool in the list without a new announcement. `stamp` is `ID-START`: the tool's ID and its start time in
+	 * Unix milliseconds. Returns false if the tool must announce itself again, because its entry has expired or has a
+	 * different owner. `heldMs` is the time for which the response to the renewal is held back.
+	 */
+	renew(stamp: string, owner: string, heldMs = 0): boolean {
+		return this.#expireIn(stamp, owner, ({ validMs }) => Math.min(heldMs + validMs, validMsMax));
+	}
+
+	/** Lets a tool expire soon, because the connection of its held renewal has closed. */
+	disconnect(stamp: string, owner: string): void {
+		this.#expireIn(stamp, owner, () => reconnectMs);
+	}
+
+	#expireIn(stamp: string, owner: string, remainingMs: (entry: Entry) => number): boolean {
+		const nowMs = this.#clock.monotonicMs();
+		const found = [...this.#entries].filter(
+			([, entry]) => entry.owner === owner && `${entry.tool.ID}-${Date.parse(entry.tool.StartedAt)}` === stamp,
+		);
+		const [key, entry] = found[0] ?? [];
+		const isAmbiguous = found.length > 1;
+		if (key === undefined || entry === undefined || isAmbiguous) return false;
+		if (entry.isSilent || nowMs > entry.untilMs) return false;
+
+		this.#entries.set(key, { ...entry, lastMs: nowMs, untilMs: nowMs + remainingMs(entry) });
+		return true;
+	}
+
+	/** The monotonic time at which the next announcement expires. */
+	get expiresAtMs(): number {
+		return Math.min(...[...this.#entries.values()].map(({ untilMs }) => untilMs));
+	}
+
+	/** Returns the tools. Those whose announcements have expired are first removed or marked as silent. */
+	current(): readonly Tool[] {
+		const nowMs = this.#clock.monotonicMs();
+		for (const [key, entry] of this.#entries) {
+			const { role, isSilent, firstMs, lastMs, untilMs } = entry;
+			if (nowMs <= untilMs && !(isSilent && this.#isReplaced(entry))) continue;
+
+			this.version++;
+			this.stateVersion++;
+			const endMs = lastMs + (role === undefined ? 0 : silentRetentionMs[role]);
+			const shouldWarn = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= endMs;
+			if (shouldWarn && !this.#isReplaced(entry)) {
+				const tool = toSilentTool(entry.tool, role);
+				this.#entries.set(key, { ...entry, tool, isSilent: true, untilMs: endMs });
+			} else this.#entries.delete(key);
+		}
+
+		return [...this.#entries.values()].map(({ tool }) => tool);
+	}
+
+	/**
+	 * Returns whether a newer tool has taken over from this one. Any later tool with the same role counts, because a
+	 * recreated container may have a different host name. A disco-template is replaced by one that writes the same
+	 * file. However, a tool without a token cannot replace one that has a token.
+	 */
+	#isReplaced(entry: Entry): boolean {
+		const { role, owner, firstMs, tool } = entry;
+		const doesSameJob = (other: Entry) =>
+			role === "template"
+				? other !== entry && !other.isSilent && sharesFile(tool, other.tool)
+				: other.role === role && other.firstMs > firstMs;
+		return [...this.#entries.values()].some((other) => doesSameJob(other) && (other.owner !== "" || owner === ""));
+	}
+
+	/**
+	 * Evicts a silent tool of `owner`. Otherwise evicts a tool of the token that has the most tools, but only if that
+	 * token has at least two more than `owner`. This way no token can crowd out the others. Returns whether a tool was
+	 * evicted.
+	 */
+	#makeRoom(owner: string): boolean {
+		const [silentKey] = [...this.#entries].find(([, entry]) => entry.isSilent && entry.owner === owner) ?? [];
+		if (silentKey !== undefined) return this.#entries.delete(silentKey);
+
+		const keysByOwner = new Map<string, string[]>();
+		for (const [key, entry] of this.#entries)
+			keysByOwner.set(entry.owner, [...(keysByOwner.get(entry.owner) ?? []), key]);
+
+		const [largestGroup = []] = [...keysByOwner.values()].sort((a, b) => b.length - a.length);
+		const ownerCount = keysByOwner.get(owner)?.length ?? 0;
+		return largestGroup.length > ownerCount + 1 && this.#entries.delete(largestGroup.at(-1) ?? "");
+	}
+}
+
+function withoutTraffic({ Routes, ...tool }: Tool) {
+	const routes = Routes?.map(({ Traffic: _traffic, ServedAt: _servedAt, Instances, ...route }) => ({
+		...route,
+		Instances: Instances.map(({ Traffic: _, ...instance }) => instance),
+	}));
+	return { ...tool, routes };
+}

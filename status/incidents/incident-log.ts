@@ -1,0 +1,304 @@
+import { isDeepStrictEqual } from "node:util";
+import { backoffMs } from "../../lib/async/backoff.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
+import type { MergedRoute, Verdict } from "../../protocol/api/index.ts";
+import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
+import {
+	type Incident,
+	incidentKey,
+	incidentNote,
+	incidentsMax,
+	isDetectedFromTraffic,
+	isRoutineOrder,
+} from "../../protocol/routes/incidents.ts";
+import { hidePasswords } from "../hide-secrets.ts";
+import { mayHideRoutes } from "../unknown-facts.ts";
+import { isCertificateResolved, isIncident } from "./open-incidents.ts";
+
+/**
+ * A problem that was not detected from failed requests must last this long to become an incident. This is longer than a
+ * normal restart, and than a route's default hold time, so neither causes an incident.
+ */
+const durationMsMin = 30_000;
+/**
+ * An incident is closed once its problem has been absent for this long. The time doubles each time the same route's
+ * incident is closed.
+ */
+const closeDelay = { firstMs: 10_000, maxMs: 1_800_000 };
+/** The minimum delay between two updates of an open incident. It doubles with each update. */
+const updateDelay = { firstMs: 5_000, maxMs: 1_800_000 };
+/** Both delays are reset after this long without a write for the route. */
+const resetAfterMs = 3_600_000;
+/**
+ * An incident that recurs within this time keeps its original start time. The time is longer for `degraded`, because an
+ * ejected instance may take longer to fail again.
+ */
+const relapseMs = { down: 60_000, degraded: 300_000 };
+
+/** A balancer may report a success this long after it, so only a later one shows a break in an outage. */
+const servedDelayMs = 10_000;
+
+/** The maximum number of writes per verdict. */
+const writesMax = 50;
+/** The maximum number of ejected instances, and of balancers, that an incident lists. */
+const namesMax = 10;
+const textLengthMax = 1_000;
+
+/** A write to an incident's key. */
+export interface IncidentWrite {
+	readonly key: string;
+	/** Undefined deletes the key. */
+	readonly incident: Incident | undefined;
+	/** The text for the key's history. Empty if the change does not need to be shown to users. */
+	readonly note: string;
+}
+
+interface RouteHistory {
+	/**
+	 * Since when the verdicts have disagreed with the stored record: they show an incident that is not stored yet, or no
+	 * longer show one that is.
+	 */
+	differsSinceMs?: number | undefined;
+	/** When the route was last seen degraded. An outage began later, even if its instances were already failing. */
+	degradedMs?: number;
+	/** The time of the last write. */
+	writtenMs: number;
+	/** How often the route's incidents were updated, and how often they were closed. These counts lengthen the delays. */
+	updates: number;
+	ends: number;
+	/** The incident that was closed last, and when it ended. */
+	ended?: { readonly incident: Incident; readonly atMs: number };
+}
+
+/**
+ * Decides from a series of verdicts (status reports) when route incidents begin, change and end. Each open incident is
+ * stored in one key. An incident ends in two steps: first it gets an `EndedAt` time, and if the problem does not return
+ * soon, it is closed by deleting its key.
+ */
+export class IncidentLog {
+	readonly #histories = new BoundedMap<string, RouteHistory>({ entriesMax: 4 * incidentsMax });
+	/** The histories that the previous call to `update` examined. */
+	#previouslySeen: readonly RouteHistory[] = [];
+
+	/**
+	 * Returns the writes that are due, given the incidents that are currently stored (`recorded`). A write that fails is
+	 * returned again by the next call, because `recorded` has not changed.
+	 */
+	update(verdict: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number): readonly IncidentWrite[] {
+		const current = currentIncidents(verdict, recorded, nowMs);
+		const writes: IncidentWrite[] = [];
+		const seen = new Set<RouteHistory>();
+
+		for (const key of new Set([...recorded.keys(), ...current.keys()])) {
+			const history = this.#loadHistory(key, nowMs);
+			const stored = recorded.get(key);
+			const route = current.get(key);
+			if (route?.State === "degraded") history.degradedMs = nowMs;
+
+			const isOver = stored !== undefined && isIncidentOver(stored, route);
+			const differsFromStored = stored === undefined || (isOver && !mayHideRoutes(verdict));
+			history.differsSinceMs = differsFromStored ? (history.differsSinceMs ?? nowMs) : undefined;
+			seen.add(history);
+			if (writes.length >= writesMax) continue;
+
+			const write: Omit<IncidentWrite, "key"> | undefined = isOver
+				? endIncident(stored, history, () => mayStillExist(key, verdict), nowMs)
+				: recordProblem(route, stored, verdict, history, nowMs);
+			if (write === undefined) continue;
+
+			history.writtenMs = nowMs;
+			if (write.incident?.EndedAt === undefined) history.differsSinceMs = undefined;
+			writes.push({ key, ...write });
+		}
+
+		// A problem that disappeared before it was recorded starts from zero if it returns.
+		for (const history of this.#previouslySeen) if (!seen.has(history)) history.differsSinceMs = undefined;
+		this.#previouslySeen = [...seen];
+		return writes;
+	}
+
+	/** Returns the write that ends an incident now, because its probes have succeeded. */
+	recover(key: string, incident: Incident, nowMs: number): IncidentWrite {
+		const history = this.#loadHistory(key, nowMs);
+		history.writtenMs = nowMs;
+		return { key, ...closeIncident(incident, history, "ended", nowMs) };
+	}
+
+	#loadHistory(key: string, nowMs: number): RouteHistory {
+		const history = this.#histories.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
+		if (nowMs - history.writtenMs > resetAfterMs) {
+			history.updates = 0;
+			history.ends = 0;
+		}
+		this.#histories.set(key, history);
+		return history;
+	}
+}
+
+/**
+ * Returns the routes that have an incident, by key. A route whose incident is not recorded yet is included only while
+ * there are fewer than `incidentsMax` incidents.
+ */
+function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number) {
+	const current = new Map<string, MergedRoute>();
+	let freeSlots = incidentsMax - recorded.size;
+
+	for (const route of Routes) {
+		if (!route.IsUnconfirmed && !isIncident(route)) continue;
+		const key = incidentKey(route);
+		// Waiting for a first certificate is not an incident.
+		if (!recorded.has(key) && isRoutineOrder(route, nowMs)) continue;
+		if (current.has(key)) continue;
+
+		if (recorded.has(key)) current.set(key, route);
+		else if (freeSlots > 0) {
+			freeSlots--;
+			current.set(key, route);
+		}
+	}
+	return current;
+}
+
+/**
+ * Returns whether a stored incident is over. `route` is undefined if the route has no problem any more. The incident is
+ * also over if the route now has a milder or different problem, which becomes a new incident.
+ */
+function isIncidentOver(stored: Incident, route: MergedRoute | undefined): boolean {
+	return route === undefined || isMilder(route, stored) || isCertificateResolved(route, stored);
+}
+
+function isMilder(route: MergedRoute, stored: Incident): boolean {
+	return stored.State === "down" && route.State !== "down";
+}
+
+/** Returns the write that begins or updates the incident for a route's confirmed problem, if one is due. */
+function recordProblem(
+	route: MergedRoute | undefined,
+	stored: Incident | undefined,
+	verdict: Verdict,
+	history: RouteHistory,
+	nowMs: number,
+): Omit<IncidentWrite, "key"> | undefined {
+	if (route === undefined || route.IsUnconfirmed) return undefined;
+
+	const observed = buildIncident(route, verdict, history.differsSinceMs ?? nowMs, history.degradedMs);
+	if (stored === undefined) return beginIncident(observed, history, nowMs);
+
+	// A short break can fall between two verdicts.
+	const hasServed = Date.parse(route.ServedAt ?? "") > Date.parse(stored.Since) + servedDelayMs;
+	// Clients that ignore a bad certificate are served throughout.
+	const isOutage = stored.State === "down" && stored.Cause !== "certificate" && stored.EndedAt === undefined;
+	if (hasServed && isOutage && !stored.HasBreaks) return { incident: { ...stored, HasBreaks: true }, note: "" };
+
+	return reviseIncident(stored, observed, history, nowMs);
+}
+
+/** Returns whether a route may still exist. A balancer with very many routes omits the healthy ones from its report. */
+function mayStillExist(key: string, { Routes = [], Balancers = [] }: Verdict): boolean {
+	return (
+		Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) ||
+		Routes.some((route) => route.State !== "refused" && incidentKey(route) === key)
+	);
+}
+
+function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: number, degradedMs = 0): Incident {
+	const State = route.State === "down" ? "down" : "degraded";
+	const Ejected = route.Instances.filter((instance) => instance.Ejected).map(shortInstanceName);
+
+	const failing = route.Balancers.filter((balancer) => balancer.State !== "ok");
+	const down = failing.filter((balancer) => balancer.State === "down");
+	const hosts = (down.length > 0 ? down : failing).map(({ Host }) => Host);
+	const reporters = Balancers.filter(({ Host }) => hosts.includes(Host));
+
+	const text = hidePasswords(route.Problems.join("; "));
+	const isOnlyEjection = down.length === 0 && !isDetectedFromTraffic(route.Cause);
+	const sinceMs = Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs);
+	return {
+		State,
+		Since: new Date(State === "down" ? Math.max(sinceMs, degradedMs) : sinceMs).toISOString(),
+		Cause: isOnlyEjection ? "ejected" : route.Cause,
+		Text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
+		Ejected: State === "down" ? [] : Ejected.sort().slice(0, namesMax),
+		Reporters: reporters.slice(0, namesMax).map(({ Node = "", StartedAt = "" }) => ({ Node, StartedAt })),
+	};
+}
+
+/** Returns the write that records a new incident, or undefined if its problem has not lasted long enough yet. */
+function beginIncident(observed: Incident, history: RouteHistory, nowMs: number) {
+	const lastedMs = nowMs - (history.differsSinceMs ?? nowMs);
+	if (!isDetectedFromTraffic(observed.Cause) && lastedMs < durationMsMin) return undefined;
+
+	const { ended } = history;
+	const continues = ended !== undefined && isRelapse(observed, ended.incident, ended.atMs);
+	const incident = continues ? asRelapse(observed, ended.incident) : observed;
+	return { incident, note: incidentNote(incident) };
+}
+
+function asRelapse(observed: Incident, { Since }: Incident): Incident {
+	return { ...observed, Since, HasBreaks: true };
+}
+
+/** Returns whether an incident is a recurrence of one that ended shortly before. */
+function isRelapse(observed: Incident, ended: Incident, endedMs: number): boolean {
+	return (
+		ended.State === observed.State &&
+		ended.Cause === observed.Cause &&
+		isDeepStrictEqual(ended.Ejected, observed.Ejected) &&
+		Date.parse(observed.Since) - endedMs <= relapseMs[observed.State]
+	);
+}
+
+/**
+ * Returns the write that updates a recorded incident, if one is due. A change to the text alone causes no write,
+ * because its figures may change constantly.
+ */
+function reviseIncident(stored: Incident, observed: Incident, history: RouteHistory, nowMs: number) {
+	// The stored incident has ended, but is not closed yet. Reopen it if this is the same problem, and otherwise close it
+	// to make room for the new one.
+	if (stored.EndedAt !== undefined) {
+		const endedMs = Date.parse(stored.EndedAt);
+		if (!isRelapse(observed, stored, endedMs)) return closeIncident(stored, history, "ended", endedMs);
+		return { incident: asRelapse(observed, stored), note: "" };
+	}
+
+	if (observed.State !== stored.State) return { incident: observed, note: incidentNote(observed) };
+
+	const hasNewCause =
+		observed.Cause !== stored.Cause || observed.Ejected.some((name) => !stored.Ejected.includes(name));
+	if (!hasNewCause && isDeepStrictEqual(observed.Reporters, stored.Reporters)) return undefined;
+	if (nowMs - history.writtenMs < backoffMs(updateDelay, history.updates + 1)) return undefined;
+
+	history.updates++;
+	if (!hasNewCause) return { incident: { ...stored, Reporters: observed.Reporters }, note: "" };
+
+	const incident = { ...observed, Since: stored.Since, ...(stored.HasBreaks && { HasBreaks: stored.HasBreaks }) };
+	return { incident, note: incidentNote(incident) };
+}
+
+/**
+ * Returns the next write for an incident whose problem is gone, if one is due. `EndedAt` is stored immediately, so that
+ * a restart cannot undo the end. The incident is closed, which users see, only after some time has passed without a
+ * relapse.
+ */
+function endIncident(incident: Incident, history: RouteHistory, exists: () => boolean, nowMs: number) {
+	if (history.differsSinceMs === undefined) return undefined;
+	if (incident.EndedAt === undefined)
+		return { incident: { ...incident, EndedAt: new Date(history.differsSinceMs).toISOString() }, note: "" };
+
+	const atMs = Date.parse(incident.EndedAt);
+	if (nowMs - atMs < backoffMs(closeDelay, history.ends + 1)) return undefined;
+
+	return closeIncident(incident, history, exists() ? "ended" : "removed", atMs);
+}
+
+/**
+ * Returns the write that deletes an incident's key. `ended` means that the route has recovered, and `removed` that it
+ * no longer exists.
+ */
+function closeIncident(incident: Incident, history: RouteHistory, Kind: "ended" | "removed", atMs: number) {
+	history.ends++;
+	history.ended = { incident, atMs };
+
+	const End = { Kind, Time: new Date(atMs).toISOString() };
+	return { incident: undefined, note: incidentNote({ ...incident, End }) };
+}

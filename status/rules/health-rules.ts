@@ -1,0 +1,115 @@
+import type { ProblemCode, Verdict, VerdictOverview } from "../../protocol/api/problems.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Finding, failure, problemsPerCodeMax, warning } from "../finding.ts";
+import {
+	buildServiceRows,
+	classifyService,
+	hasInstanceCounts,
+	isUserService,
+	type ServiceCounts,
+	type ServiceRow,
+} from "../service-rows.ts";
+import { servicesCommand } from "../services-command.ts";
+
+const codeByState = {
+	DOWN: "service-down",
+	degraded: "service-degraded",
+	starting: "service-starting",
+	maint: "service-maintenance",
+} as const satisfies Record<string, ProblemCode>;
+
+interface HealthFindings {
+	readonly found: readonly Finding[];
+	/**
+	 * Counts, by code, the problems beyond `problemsPerCodeMax`. No findings are created for them, which keeps the rule
+	 * fast even with 100,000 failing services.
+	 */
+	readonly leftOut: Verdict["Counts"];
+	/** The number of healthy services and of all services; null if that is unknown. */
+	readonly serviceCounts: VerdictOverview["Healthy"]["Services"];
+}
+
+/** Returns one problem for each service that is not healthy, including those that were lost with a server. */
+export function findUnhealthyServices({
+	summaries,
+	lostServers,
+	tools,
+}: Pick<Facts, "summaries" | "lostServers" | "tools">): HealthFindings {
+	if (summaries === undefined || !hasInstanceCounts(summaries)) return { found: [], leftOut: {}, serviceCounts: null };
+
+	const lost = "error" in lostServers ? [] : lostServers;
+	const servicesOnLostServers = new Set(lost.flatMap(({ Services }) => Services));
+
+	const counts = { DOWN: 0, degraded: 0, starting: 0, maint: 0, healthy: 0 };
+	const leftOut: Partial<Record<ProblemCode, number>> = {};
+	const listed: ServiceCounts[] = [];
+	let unlistedCount = 0;
+
+	for (const summary of withoutEndlessStarts(summaries, tools).filter(isUserService)) {
+		const state = classifyService(summary);
+
+		// A service that had instances on a lost server is never healthy, so it is always listed.
+		const wasOnLostServer = servicesOnLostServers.has(summary.Name);
+		if (!wasOnLostServer) counts[state]++;
+
+		const isProblemWithinLimit = state !== "healthy" && counts[state] <= problemsPerCodeMax;
+		if (wasOnLostServer || isProblemWithinLimit) {
+			listed.push(summary);
+		} else {
+			unlistedCount++;
+			if (state !== "healthy") leftOut[codeByState[state]] = counts[state] - problemsPerCodeMax;
+		}
+	}
+
+	const rows = buildServiceRows(listed, lost);
+	return {
+		found: rows.flatMap(describeServiceProblem),
+		leftOut,
+		serviceCounts: { Ready: counts.healthy, Total: rows.length + unlistedCount },
+	};
+}
+
+/**
+ * Counts the starting instances of a service as down if it has a container that keeps crashing, and so starts forever.
+ */
+function withoutEndlessStarts(summaries: readonly ServiceCounts[], tools: Facts["tools"]): readonly ServiceCounts[] {
+	const crashes = tools.flatMap(({ Problems = [] }) => Problems.filter(({ Code }) => Code === "crash-loop"));
+	const crashing = new Set(crashes.flatMap(({ Instances = [] }) => Instances.map(({ Service }) => Service)));
+	return summaries.map((each) => (crashing.has(each.Name) ? { ...each, InstancesStarting: 0 } : each));
+}
+
+/** Returns the names of the services whose only problem is that checks await their first result. */
+export function findStartingServices({
+	summaries = [],
+	tools,
+}: Pick<Facts, "summaries" | "tools">): ReadonlySet<string> {
+	const candidates = summaries.filter(({ InstancesStarting }) => InstancesStarting !== undefined);
+	const starting = withoutEndlessStarts(candidates, tools).filter((each) => classifyService(each) === "starting");
+	return new Set(starting.map(({ Name }) => Name));
+}
+
+function describeServiceProblem(row: ServiceRow): readonly Finding[] {
+	const { name, state, servingCount, instanceCount, changedMs, cause, isOnlyReduced } = row;
+	if (state === "healthy") return [];
+
+	const phrase = {
+		DOWN: "is down",
+		degraded: "is degraded",
+		starting: "is starting",
+		maint: "has instances in maintenance",
+	}[state];
+	const text = `service ${name} ${phrase}${cause === "" ? "" : `: ${cause}`}`;
+	const since = Number.isNaN(changedMs) ? {} : { Since: new Date(changedMs).toISOString() };
+	const createFinding = state === "DOWN" ? failure : warning;
+
+	return [
+		createFinding(codeByState[state], text, servicesCommand(name), {
+			...about("service", name),
+			...since,
+			Reason: cause,
+			Instances: { Ready: servingCount, Total: instanceCount },
+			// If a lost server is the only cause, the `server-lost` problem already covers this service.
+			...(isOnlyReduced && { IsDetail: true }),
+		}),
+	];
+}
