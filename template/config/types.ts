@@ -193,7 +193,7 @@ export type { SocketAddress };
 
 /**
  * HAProxy processes with the same configuration, whose servers are kept in sync with the catalog
- * (docs/reference/load-balancing.md).
+ * (docs/reference/own-proxy.md).
  */
 export interface HaproxyConfig {
 	/** The sockets of the HAProxy processes; a block has at least one. All processes get the same servers. */

@@ -1,6 +1,6 @@
 /**
  * Keeps HAProxy's servers in sync with the catalog through its Runtime API, without reloads
- * (docs/reference/load-balancing.md).
+ * (docs/reference/own-proxy.md).
  */
 
 export { type BoundPorts, parseBoundPorts } from "./bound-ports.ts";
