@@ -1,7 +1,7 @@
 /**
- * Measures every figure of docs/reference/benchmarks.md and the README, and writes both. It builds the programs and
- * the image first, and runs everything on the Node that we ship. Needs root, `npm run tools -- bench` and a quiet
- * machine.
+ * Measures every figure of bench/README.md, and writes that page and its excerpts in the manual and the README. It
+ * builds the programs and the image first, and runs everything on the Node that we ship. Needs root,
+ * `npm run tools -- bench` and a quiet machine.
  *
  *   npm run bench -- all          takes about 75 minutes on two cores
  *   npm run bench -- all resume   continues an interrupted run, unless the machine or the build has changed
@@ -13,7 +13,8 @@ import { delimiter, join, resolve } from "node:path";
 import { toolsDir, toolsPath } from "../test/support/tools.ts";
 import { headlineTable } from "./report/headlines.ts";
 import { describeMachine, waitUntilQuiet } from "./report/machine.ts";
-import { benchmarksPath, withTables } from "./report/pages.ts";
+import { benchmarksPath, summaryPath, withTables } from "./report/pages.ts";
+import { summaryTables } from "./report/summary.ts";
 import type { Table } from "./report/table.ts";
 
 /** The arguments of `npm run bench` for each part. */
@@ -54,8 +55,9 @@ const tables = [machine];
 for (const part of parts) tables.push(...(await measure(part)));
 
 writeFileSync(benchmarksPath, withTables(readFileSync(benchmarksPath, "utf8"), tables));
+writeFileSync(summaryPath, withTables(readFileSync(summaryPath, "utf8"), summaryTables(tables)));
 writeFileSync("README.md", withTables(readFileSync("README.md", "utf8"), [headlineTable(tables)]));
-console.log(`Wrote ${benchmarksPath} and README.md.`);
+console.log(`Wrote ${benchmarksPath}, ${summaryPath} and README.md.`);
 
 function startRun(): void {
 	rmSync(dir, { recursive: true, force: true });

@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { comparison, figure } from "./report/cells.ts";
 import { headlineTable, judgeHeadline } from "./report/headlines.ts";
-import { benchmarksPath, readTables, withTables } from "./report/pages.ts";
+import { benchmarksPath, readTables, summaryPath, withTables } from "./report/pages.ts";
+import { summaryTables } from "./report/summary.ts";
 
 it("prints the median with its range, and no range for equal samples", () => {
 	expect(figure("ms", [12.34, 11, 1_421.9])).toBe("12.3 ms (11-1,420)");
@@ -52,9 +53,10 @@ it.each([
 	expect(judgeHeadline(disco, peer, ratio)).toBe(verdict);
 });
 
-it("has the same figures in the README as in the benchmarks", () => {
+it("has the same figures in the README and the manual as in the benchmarks", () => {
 	const tables = readTables(readFileSync(benchmarksPath, "utf8"));
 	expect(readTables(readFileSync("README.md", "utf8"))).toEqual([headlineTable(tables)]);
+	expect(readTables(readFileSync(summaryPath, "utf8"))).toEqual(summaryTables(tables));
 });
 
 it("has only ratios in the benchmarks that follow from the two figures before them", () => {

@@ -5,7 +5,7 @@ import { agentAddress } from "./child.ts";
 
 export const agentDir = "/data/agent";
 /**
- * Returns the path of a file that `disco cluster init` and `join` write (docs/migration/secure-a-cluster.md). They
+ * Returns the path of a file that `disco cluster init` and `join` write (docs/reference/security.md). They
  * write the identity last, so once it exists, the other files do too.
  */
 export const clusterFile = (name: string) => `${agentDir}/cluster/${name}`;

@@ -1,5 +1,5 @@
 /**
- * Writes the list of calls in docs/reference/client.md from what `disco/client` exports. Their parameters and comments
+ * Writes the list of calls in docs/internals/client.md from what `disco/client` exports. Their parameters and comments
  * are in the package's types.
  *
  *   node --import tsx scripts/client-document.ts           writes it
@@ -8,7 +8,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import ts from "typescript";
 
-const document = "docs/reference/client.md";
+const document = "docs/internals/client.md";
 const marker = "<!-- What follows is written by scripts/client-document.ts. -->";
 
 const program = ts.createProgram(["client/index.ts"], {

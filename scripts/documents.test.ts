@@ -8,6 +8,8 @@ import { projectFiles } from "./test/suites.ts";
 // Documents become outdated unless a test connects them with the code: every path and anchor in them must exist.
 
 const pages = projectFiles().filter((path) => path.endsWith(".md") && !path.startsWith("test/conformance/"));
+const internals = pages.filter((page) => page.startsWith("docs/internals/"));
+const manual = pages.filter((page) => page.startsWith("docs/") && !internals.includes(page));
 const readProse = (page: string) => readFileSync(page, "utf8").replaceAll(/^ *```[\s\S]*?^ *```$/gm, "");
 const linksIn = (prose: string) => [...prose.matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = ""]) => link);
 
@@ -35,7 +37,7 @@ it("pages link to files and headings that exist", () => {
 
 it("pages name source files that exist", () => {
 	const source =
-		/`((?:agent|cli|registrator|template|balancer|deploy|ui|envconsul|edge|protocol|status|client|lib|scripts|test|bench|examples)\/[\w./-]+\.\w+)`/g;
+		/`((?:agent|cli|registrator|template|balancer|deploy|ui|envconsul|edge|protocol|status|client|lib|scripts|test|bench|examples|docs)\/[\w./-]+\.\w+)`/g;
 	const missing = pages.flatMap((page) =>
 		[...readProse(page).matchAll(source)].flatMap(([, path = ""]) => (exists(path) ? [] : [`${page} names ${path}`])),
 	);
@@ -48,8 +50,24 @@ it("the manual's index lists every page, in the part to which its directory belo
 		return items.map(({ link }) => `docs/${dir}/${basename(link)}.md`);
 	});
 
-	const manual = pages.filter((page) => page.startsWith("docs/"));
-	expect(["docs/README.md", ...listed].sort()).toEqual(manual.sort());
+	expect(["docs/README.md", ...listed].sort()).toEqual(manual.toSorted());
+});
+
+// The packages and the site leave these directories out. A page may name such a path in place of a link.
+it("pages that ship do not link to the internals or the benchmarks' code", () => {
+	const shipped = [...manual, ...pages.filter((page) => /^(examples\/|(README|CHANGELOG|SECURITY)\.md$)/.test(page))];
+	const dead = shipped.flatMap((page) =>
+		linksIn(readProse(page))
+			.filter((link) => /^(docs\/internals|bench)\b/.test(join(dirname(page), link)))
+			.map((link) => `${page} links to ${link}`),
+	);
+	expect(dead).toEqual([]);
+});
+
+it("the index of the internals lists each of their pages", () => {
+	const index = "docs/internals/README.md";
+	const listed = linksIn(readProse(index)).map((link) => join(dirname(index), link));
+	expect(internals.filter((page) => page !== index && !listed.includes(page))).toEqual([]);
 });
 
 // The tests with Docker run the commands of docs/start/domains.md.
@@ -60,7 +78,6 @@ it("the README and the guides start disco-edge like docs/start/domains.md", () =
 	expect(findPageCommand("README.md", "docker run")).toBe(withoutAcme);
 	expect(findPageCommand("docs/start/toolkit.md", "docker run")).toBe(withoutAcme);
 	expect(findPageCommand("docs/start/three-machines.md", "docker run")).toBe(`${run} init`);
-	expect(findPageCommand("docs/migration/move.md", "docker run").replace(/ -e DISCO_LABELS=\S+/, "")).toBe(run);
 });
 
 it("the guide shows the shop's Compose file", () => {

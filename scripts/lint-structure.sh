@@ -14,7 +14,7 @@ mapfile -t sources < <(find agent cli client lib registrator template balancer d
 
 check "dead code and dependencies (knip)" "$bin/knip" --no-progress
 check "imports between directories (dependency-cruiser)" "$bin/depcruise" --config .dependency-cruiser.cjs "${sources[@]}"
-check "docs/reference/client.md is what client/ exports" node --import tsx scripts/client-document.ts --check
+check "docs/internals/client.md is what client/ exports" node --import tsx scripts/client-document.ts --check
 check "docs/reference/metrics.md lists all metrics" node --import tsx scripts/metrics-document.ts --check
 check "docs/migration/labels.md has the outcome of each label" node --import tsx scripts/labels-document.ts --check
 check "docs/reference/command-line.md has the help of each command" node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts --check

@@ -83,7 +83,7 @@ if [ "${1:-}" = long ]; then
 fi
 
 check "publint" "$bin/publint" run "$package" --strict
-check "no sources, tests or simulations are shipped" bash -c "! tar -tzf '$package' | grep -E '\.(test|sim|bench)\.[cm]?[jt]s|^package/(agent|test|scripts|bench)/'"
+check "no sources, tests, simulations or internals are shipped" bash -c "! tar -tzf '$package' | grep -E '\.(test|sim|bench)\.[cm]?[jt]s|^package/(agent|test|scripts|bench|docs/internals)/'"
 
 check "the package needs no other package" bash -c "tar -xzOf '$package' package/package.json | node -e '
 	const { dependencies } = JSON.parse(require(\"node:fs\").readFileSync(0, \"utf8\"));

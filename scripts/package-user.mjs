@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const dir = process.argv[2];
-const [written] = readFileSync("docs/reference/client.md", "utf8").split("\n<!-- ");
+const written = readFileSync("docs/reference/client.md", "utf8");
 const examples = [...written.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, code]) => code);
 if (examples.length === 0) throw new Error("docs/reference/client.md has no example");
 examples.forEach((code, number) => {

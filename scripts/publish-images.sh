@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Publishes the images for amd64 and arm64 (docs/recipes/publish-images.md). It pushes them under their version, starts
+# Publishes the images for amd64 and arm64 (docs/internals/releases.md). It pushes them under their version, starts
 # them, and then moves `latest`. With --step, it runs only one step, so that each CPU can start its own images.
 #
 # It builds each architecture on its own and joins them with `docker manifest`, because Docker's default builder cannot

@@ -19,7 +19,7 @@ const largeHeap = ["--max-old-space-size=12000", "--max-semi-space-size=64"];
 
 const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 	bench: {
-		all: script("bench/all.ts", "all figures of docs/reference/benchmarks.md and the README"),
+		all: script("bench/all.ts", "all figures of bench/README.md, the manual and the README"),
 		mission: script("bench/mission/main.ts", "from Docker's event to HAProxy, compared with Consul and its tools"),
 		agent: script("bench/main.ts", "HTTP, DNS, memory and templates, compared with Consul and consul-template"),
 		cluster: script("bench/cluster.ts", "three servers and a client agent, compared with Consul"),
@@ -51,7 +51,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 		scale: script("scripts/sim-scale.ts", "how fast gossip spreads, and false alarms", ...largeHeap),
 	},
 	generate: {
-		client: script("scripts/client-document.ts", "docs/reference/client.md"),
+		client: script("scripts/client-document.ts", "docs/internals/client.md"),
 		"command-line": {
 			summary: "docs/reference/command-line.md",
 			command: ["--import", "./test/support/load-typescript.mjs", "scripts/command-line-document.ts"],

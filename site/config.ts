@@ -38,6 +38,7 @@ export default {
 	head: [["link", { rel: "icon", href: icon }]],
 
 	srcDir: docs,
+	srcExclude: ["internals/**"],
 	outDir: join(site, "dist"),
 	cacheDir: join(site, "node_modules/.cache"),
 	rewrites: (page: string) => page.replace(/^README\./, "index."),

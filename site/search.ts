@@ -9,7 +9,6 @@ const groupWeights: Readonly<Record<string, number>> = {
 	Guides: 2,
 	Recipes: 1.7,
 	Migration: 0.8,
-	Internals: 0.3,
 };
 
 interface Section {
@@ -31,8 +30,6 @@ function readField(section: Section, field: string, sidebar: readonly SidebarGro
 
 /** Returns the HTML to index. It skips the highlighter, which is slow, and the labels of code blocks. */
 function renderForIndex(source: string, page: Page, markdown: Markdown): string {
-	// Such a page only keeps an old address working.
-
 	const html = markdown.renderer.render(markdown.parse(source, page), { ...markdown.options, highlight: null }, page);
 	return html.replaceAll(/<span class="lang">\w*<\/span>/g, "");
 }

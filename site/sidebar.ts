@@ -9,7 +9,7 @@ export interface SidebarGroup {
 	readonly items: readonly { readonly text: string; readonly link: string }[];
 }
 
-const collapsedGroups = new Set(["Reference", "Migration", "Internals"]);
+const collapsedGroups = new Set(["Reference", "Migration"]);
 
 /** Matches a link to a page inside docs/, and captures its path without the extension and the anchor. */
 const pageLink = /\]\((\w[\w./-]*)\.md(?:#[^)]*)?\)/g;

@@ -1,5 +1,5 @@
 # Runs the suites of .ci/run as parallel jobs. For a tag such as v1.2.3, it also runs the release suite, and then
-# publishes the images, the packages and their checksums (docs/recipes/publish-images.md), and the manual's site.
+# publishes the images, the packages and their checksums (docs/internals/releases.md), and the manual's site.
 name: CI
 
 on:

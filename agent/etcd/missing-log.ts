@@ -7,7 +7,7 @@ import { randomLeaseId } from "./election.ts";
 import { decodeHead, encodeRecord, type LogKeys, type Position, readLogId } from "./layout.ts";
 
 /** Points to the steps that all errors about a missing log share. */
-export const missingLogHelp = 'see "Data in etcd is lost" in docs/migration/etcd-engine.md';
+export const missingLogHelp = 'see "Data in etcd is lost" in docs/reference/cluster.md';
 
 /**
  * Returns the end of the log, given the keys `format` and `head` from one transaction. Fails with `LOG_MISSING` if etcd

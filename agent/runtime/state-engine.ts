@@ -84,7 +84,7 @@ function checkUnusedRaftState({ dataDir, identity }: RuntimeConfig, logger: Logg
 		);
 
 	logger.warn(
-		`${dir} contains Raft state, which is not used because this server keeps its state in etcd; to move the Raft state to etcd, see docs/migration/etcd-engine.md`,
+		`${dir} contains Raft state, which is not used because this server keeps its state in etcd; to move the Raft state to etcd, see docs/reference/cluster.md#state-in-etcd`,
 	);
 }
 

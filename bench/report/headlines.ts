@@ -1,6 +1,6 @@
 import type { Table } from "./table.ts";
 
-interface Headline {
+export interface Headline {
 	readonly label: string;
 	readonly peer: string;
 	/** The table and the row of the benchmarks that have the figures. */
@@ -45,17 +45,27 @@ const rangePattern = / \([\d,.]+-[\d,.]+\)$/;
 
 /** Returns the README's table, which repeats rows of the other tables without their ranges. */
 export function headlineTable(tables: readonly Table[]): Table {
-	const rows = headlines.map(({ label, peer, source: [tableName, rowLabel], peerColumn }) => {
-		const { head = [], rows = [] } = tables.find(({ name }) => name === tableName) ?? {};
-		const row = rows.find(([first]) => first === rowLabel) ?? [];
-		const [ours, theirs] = [row[1], row[peerColumn === undefined ? 2 : head.indexOf(peerColumn)]];
-		if (ours === undefined || theirs === undefined)
-			throw new Error(`the table "${tableName}" has no figures for "${rowLabel}"`);
-
-		const verdict = judgeHeadline(ours, theirs, row[head.indexOf("disco is")]);
-		return [label, ours.replace(rangePattern, ""), `${theirs.replace(rangePattern, "")} (${peer})`, verdict];
+	const rows = headlines.map(({ label, peer, source, peerColumn }) => {
+		const [ours, theirs, verdict] = headlineCells(tables, source, peerColumn);
+		return [label, ours, `${theirs} (${peer})`, verdict];
 	});
 	return { name: "Headlines", head: ["", "disco", "peer", "disco is"], rows };
+}
+
+/** Returns disco's figure and the peer's without their ranges, and how they compare. */
+export function headlineCells(
+	tables: readonly Table[],
+	[tableName, rowLabel]: Headline["source"],
+	peerColumn: string | undefined,
+): readonly [ours: string, theirs: string, comparison: string] {
+	const { head = [], rows = [] } = tables.find(({ name }) => name === tableName) ?? {};
+	const row = rows.find(([first]) => first === rowLabel) ?? [];
+	const [ours, theirs] = [row[1], row[peerColumn === undefined ? 2 : head.indexOf(peerColumn)]];
+	if (ours === undefined || theirs === undefined)
+		throw new Error(`the table "${tableName}" has no figures for "${rowLabel}"`);
+
+	const comparison = judgeHeadline(ours, theirs, row[head.indexOf("disco is")]);
+	return [ours.replace(rangePattern, ""), theirs.replace(rangePattern, ""), comparison];
 }
 
 /** Repeats the verdict of the benchmarks. Their tables without a verdict have shares of failed requests. */

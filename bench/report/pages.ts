@@ -1,6 +1,9 @@
 import { type Table, toMarkdown } from "./table.ts";
 
-export const benchmarksPath = "docs/reference/benchmarks.md";
+/** The page with the methods and the full tables. */
+export const benchmarksPath = "bench/README.md";
+/** The page of the manual that repeats some of their rows. */
+export const summaryPath = "docs/reference/benchmarks.md";
 
 const blockPattern = /(<!-- (.+): begin -->\n)[\s\S]*?(<!-- \2: end -->)/g;
 

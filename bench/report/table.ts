@@ -1,6 +1,6 @@
 import { appendFileSync } from "node:fs";
 
-/** A table of docs/reference/benchmarks.md. */
+/** A table of bench/README.md. */
 export interface Table {
 	/** The name in the page's markers, such as `<!-- NAME: begin -->`. */
 	readonly name: string;

@@ -1,6 +1,6 @@
 /**
  * Measures the CPU time of template functions, commands, the registrator, disco-env and health checks, at a usual size
- * and at ten times that, next to Consul and consul-template. docs/reference/benchmarks.md describes the method. It
+ * and at ten times that, next to Consul and consul-template. bench/README.md describes the method. It
  * needs root, because it runs in a network of its own.
  *
  *   npm run bench -- wide [-seed NUMBER] [PATTERN...]

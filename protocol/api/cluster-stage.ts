@@ -1,5 +1,5 @@
 /**
- * The stages through which an open cluster becomes secure (docs/migration/secure-a-cluster.md). Each one includes those
+ * The stages through which an open cluster becomes secure (docs/reference/security.md). Each one includes those
  * before it.
  *
  * - `offered`: the CA, keys and tokens exist, but nothing is required.

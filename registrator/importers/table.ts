@@ -97,7 +97,7 @@ const service: Section = {
 		),
 		translated(
 			"loadbalancer.healthcheck.{path,method,scheme,hostname,port,mode,interval,timeout}",
-			"become a [check](../reference/checks.md) with HTTP, HTTPS or gRPC. A different `port` requires `-internal`",
+			"become a [check](../reference/services.md#health-checks) with HTTP, HTTPS or gRPC. A different `port` requires `-internal`",
 		),
 		translated(
 			"loadbalancer.healthcheck.{status,followredirects}",

@@ -119,6 +119,13 @@ function writeCompletions(share, zshDir) {
 	}
 }
 
+/** Copies the pages for users. The internals are only in the repository. */
+function copyDocuments(dir) {
+	const filter = (path) => path !== join(root, "docs/internals");
+	for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md", "docs"])
+		cpSync(join(root, file), join(dir, file), { recursive: true, filter });
+}
+
 function makeArchive(architecture, runtime) {
 	const name = `disco-${version}-linux-${architecture}`;
 	const dir = join(work, name);
@@ -126,8 +133,8 @@ function makeArchive(architecture, runtime) {
 	writeLaunchers(join(dir, "bin"), '"$(dirname "$(readlink -f "$0")")"/../lib/disco');
 	writeCompletions(join(dir, "share"), "site-functions");
 
-	for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs"])
-		cpSync(join(root, file), join(dir, file), { recursive: true });
+	copyDocuments(dir);
+	cpSync(join(root, "LICENSE"), join(dir, "LICENSE"));
 	cpSync(join(here, "files/install.sh"), join(dir, "install.sh"));
 	chmodSync(join(dir, "install.sh"), 0o755);
 
@@ -160,15 +167,14 @@ function makeDeb(architecture, runtime) {
 
 	const documents = join(dir, "usr/share/doc/disco");
 	mkdirSync(documents, { recursive: true });
-	for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md", "docs"])
-		cpSync(join(root, file), join(documents, file), { recursive: true });
+	copyDocuments(documents);
 
 	// The files in /etc refer to these old page names. Those files must not change, because dpkg would then interrupt the
 	// upgrade to ask about edited ones.
 	for (const [oldName, page] of Object.entries({
-		cluster: "migration/cluster",
-		"secure-a-cluster": "migration/secure-a-cluster",
-		operations: "reference/backup",
+		cluster: "reference/cluster",
+		"secure-a-cluster": "reference/security",
+		operations: "reference/recovery",
 	}))
 		symlinkSync(`${page}.md`, join(documents, `docs/${oldName}.md`));
 

@@ -62,7 +62,7 @@ interface Entry {
 
 /**
  * Decides from a series of verdicts (status reports) when this agent reports the start or end of a problem. See
- * docs/reference/notifications.md.
+ * docs/reference/monitoring.md.
  *
  * Several agents may see the same problem. The one that reports its start becomes its owner, announces that claim
  * through gossip, and later reports its end. If the owner fails, the first-ranked agent adopts the problem.

@@ -8,7 +8,7 @@ const aliveStatus = 1;
 export const diskAdvice =
 	"remove other files (old logs, images) or enlarge the disk. Do not remove files from the data directory";
 const memoryAdvice =
-	"delete keys or services, or restart the servers one at a time with more memory (docs/reference/capacity.md)";
+	"delete keys or services, or restart the servers one at a time with more memory (docs/reference/limits.md#memory)";
 
 /** Rules about the failures and memory usage that servers announce through gossip, where every agent can see them. */
 export const conditionRules: readonly ((facts: Facts) => readonly Finding[])[] = [

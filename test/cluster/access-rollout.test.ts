@@ -8,7 +8,7 @@ import { eventually } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
 
-// Follows docs/migration/secure-a-cluster.md while programs write through a client agent.
+// Follows docs/reference/security.md while programs write through a client agent.
 
 async function restartServers({ servers, isBack }: TestCluster, token?: string): Promise<void> {
 	for (const server of servers) {

@@ -8,7 +8,7 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
 
-// Follows docs/migration/secure-a-cluster.md while programs write through a client agent. No agent restarts.
+// Follows docs/reference/security.md while programs write through a client agent. No agent restarts.
 
 const home = temporaryDir();
 let cluster: TestCluster;

@@ -13,8 +13,8 @@ import { questionPacket } from "./fuzz-questions.ts";
 
 const network = newNetwork();
 
-/** Runs the recipes in docs/reference/dns.md with the real programs. Only addresses and ports are replaced. */
-const document = readFileSync("docs/reference/dns.md", "utf8");
+/** Runs the recipes in docs/reference/services.md with the real programs. Only addresses and ports are replaced. */
+const document = readFileSync("docs/reference/services.md", "utf8");
 const agentHost = `${network}.5`;
 const host = `${network}.6`;
 const servers = [`${network}.7`, `${network}.8`];
@@ -24,13 +24,13 @@ const answerMs = 30_000;
 /** Returns the document's code block in this language, with the address of this test's agent filled in. */
 function recipe(language: string, agentPort: number): string {
 	const block = new RegExp(`\`\`\`${language}\\n([^]*?)\`\`\``).exec(document)?.[1];
-	if (block === undefined) throw new Error(`docs/reference/dns.md has no block in ${language}`);
+	if (block === undefined) throw new Error(`docs/reference/services.md has no block in ${language}`);
 	return block
 		.replaceAll("127.0.0.1 port 8600", `${agentHost} port ${agentPort}`)
 		.replaceAll(/127\.0\.0\.1([#@:])8600/g, `${agentHost}$1${agentPort}`);
 }
 
-describe("recipes of docs/reference/dns.md", () => {
+describe("recipes of docs/reference/services.md", () => {
 	let agent: TestAgent;
 	let dir: string;
 	let started: Background | undefined;

@@ -103,16 +103,3 @@ it("disco-edge runs without the host's network", options, () => {
 	const start = readBlocks("docs/reference/edge.md", "bash", "Run without the host's network").join("");
 	return follow(`${start}docker compose up -d; routed`);
 });
-
-it.each([
-	["nginx-proxy", "-e VIRTUAL_HOST=shop.test -e VIRTUAL_PORT=5000 -e LETSENCRYPT_HOST=shop.test"],
-	[
-		"Traefik",
-		"-l 'traefik.http.routers.shop.rule=Host(`shop.test`)' -l traefik.http.routers.shop.entrypoints=websecure -l traefik.http.services.shop.loadbalancer.server.port=5000",
-	],
-])("move in from %s", options, (_, labels) => {
-	// This container only occupies the previous balancer's ports.
-	const before = `docker run -d --name proxy -p 80:5000 -p 443:5000 hello\ndocker run -d --name shop ${labels} hello\n`;
-	const commands = readBlocks("docs/migration/move.md", "bash", "Traefik and nginx-proxy");
-	return follow(before + withChecks(commands, { "docker run": "routed" }));
-});

@@ -10,7 +10,7 @@ import { edgeMachine } from "./edge-machine.ts";
 import { runEcho, waitForLog, withoutFailedRequest } from "./edge-upgrade.ts";
 import { createRegistry } from "./registry.ts";
 
-// Tests docs/recipes/publish-images.md, and the Compose file in docs/reference/edge.md. The arm64 base images contain
+// Tests docs/internals/releases.md, and the Compose file in docs/reference/edge.md. The arm64 base images contain
 // this machine's programs and only claim to be arm64, so no arm64 code runs here.
 
 const registry = createRegistry();

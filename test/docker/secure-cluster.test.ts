@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from "vitest";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 
-// Tests the commands in docs/migration/secure-a-cluster.md that start a secure cluster in containers.
+// Tests the commands in docs/reference/security.md that start a secure cluster in containers.
 
 const names = ["secure-1", "secure-2"] as const;
 type Name = (typeof names)[number];

@@ -51,8 +51,8 @@ app.get("/")(lambda: f"{os.environ['GREETING']} {os.environ.get('DB_PASSWORD')}"
 });
 
 it("three machines", options, () => {
-	const page = "docs/reference/installation.md";
-	const [start = "", joining = ""] = readBlocks(page, "bash", "With the programs alone");
+	const page = "docs/reference/security.md";
+	const [start = "", joining = ""] = readBlocks(page, "bash", "Start a secure cluster");
 	const [init, createToken] = start.split("\n");
 	const check = readBlocks("docs/start/three-machines.md", "bash", "Check the cluster").join("");
 	const join = joining.replace(/disco-join-\S+/, "$TOKEN");

@@ -18,7 +18,7 @@ const base64 = (text: string) => Buffer.from(text).toString("base64");
 const patient = { timeoutMs: 30_000 };
 
 /**
- * Tests the failures in docs/migration/etcd-engine.md with real etcd members. The ones that take minutes are in
+ * Tests the failures in docs/reference/cluster.md with real etcd members. The ones that take minutes are in
  * members.test.ts.
  */
 describe("a log in etcd", () => {

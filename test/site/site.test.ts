@@ -94,7 +94,7 @@ it("the home page is the index, and the sidebar has its groups", async () => {
 
 	expect(await page.getByRole("heading", { level: 1 }).textContent()).toContain(title);
 	expect(await page.locator(".VPSidebar h2").allTextContents()).toEqual(groups);
-	expect(await page.locator(".VPSidebar .collapsed h2").allTextContents()).toEqual(groups.slice(-3));
+	expect(await page.locator(".VPSidebar .collapsed h2").allTextContents()).toEqual(groups.slice(-2));
 });
 
 it("links that leave docs/ lead to the release in the repository", async () => {

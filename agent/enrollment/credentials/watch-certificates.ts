@@ -25,7 +25,8 @@ export interface OwnCertificate {
 /** The advice for certificates that are loaded from files. */
 export const fileRenewalAdvice = {
 	certificate: "replace the file, and run disco reload",
-	authority: "create a new CA, and trust both until all certificates are replaced (docs/migration/tls.md)",
+	authority:
+		"create a new CA, and trust both until all certificates are replaced (docs/reference/security.md#replace-your-ca)",
 };
 /** The advice for certificates that the servers have signed. */
 export const serverRenewalAdvice = {

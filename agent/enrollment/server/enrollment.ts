@@ -156,7 +156,7 @@ async function requireSecureCluster(server: Server, deps: Dependencies, options:
 	if (settings === undefined || acl === undefined || record === undefined)
 		throw new DiscoError(
 			"MEMBERSHIP_OFF",
-			`${notSecureClusterText}; add agents with -retry-join, and see docs/migration/secure-a-cluster.md`,
+			`${notSecureClusterText}; add agents with -retry-join, and see docs/reference/security.md#secure-clusters`,
 		);
 	return { settings, acl, record };
 }

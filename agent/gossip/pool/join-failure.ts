@@ -45,7 +45,7 @@ const unreachableAdvice =
 	"check that the addresses in -retry-join are correct, that those agents are running, and that the firewall allows TCP and UDP on port 8301";
 
 const discoveryAdvice =
-	"check the provider's settings in retry_join, and on AWS check that the credentials allow ec2:DescribeInstances (docs/migration/cluster.md)";
+	"check the provider's settings in retry_join, and on AWS check that the credentials allow ec2:DescribeInstances (docs/reference/cluster.md#find-the-servers-in-aws)";
 
 /** Diagnoses a failed attempt to join other agents. The first matching cause wins. */
 export function diagnoseJoinFailure(error: unknown): JoinFailure {

@@ -65,7 +65,7 @@ export function* findTrustProblems(
 		yield critical(
 			"CERTIFICATE_NAME_MISSING",
 			`the new servers' certificate is not valid for ${missing.map((name) => name.slice("DNS:".length)).join(", ")}, so agents with verify_server_hostname would reject it`,
-			"reissue the new servers' certificates with the missing names (docs/migration/tls.md)",
+			"reissue the new servers' certificates with the missing names (docs/reference/security.md#tls-with-your-own-certificates)",
 		);
 }
 

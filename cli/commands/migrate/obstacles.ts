@@ -48,7 +48,7 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 
 	if (from.usesTls && !to.usesTls) {
 		const text = "the old servers use TLS, the new ones do not";
-		const advice = `give the new servers certificates for server.${from.datacenter}.consul from the same CA (docs/migration/tls.md)`;
+		const advice = `give the new servers certificates for server.${from.datacenter}.consul from the same CA (docs/reference/security.md#tls-with-your-own-certificates)`;
 		yield critical("TLS_MISSING", text, advice);
 	}
 	if (!from.usesTls && to.usesTls) {
@@ -79,7 +79,7 @@ function* oldServerObstacles(from: Side): Generator<Finding> {
 		const text =
 			"the old servers keep their state in etcd, so the last one would still accept writes when the others are stopped";
 		const advice =
-			"pause the programs that write, and move the state with disco snapshot save and restore (docs/migration/etcd-engine.md)";
+			"pause the programs that write, and move the state with disco snapshot save and restore (docs/reference/cluster.md#state-in-etcd)";
 		yield critical("OLD_STATE_IN_ETCD", text, advice);
 	}
 
