@@ -86,6 +86,18 @@ describe("UDP", () => {
 		socket.close();
 		expect(replies.map((reply) => decode(reply))).toMatchObject([{ id: 7, answers: [{ data: "10.0.0.2" }] }]);
 	});
+
+	it("gives each client of a burst its own answer", async () => {
+		const ids = Array.from({ length: 50 }, (_, id) => id);
+		const answered = ids.map(async (id) => {
+			const socket = createSocket("udp4");
+			socket.send(question(id), port(), host);
+			const [reply] = await once(socket, "message");
+			socket.close();
+			return decode(reply).id;
+		});
+		expect(await Promise.all(answered)).toEqual(ids);
+	});
 });
 
 describe("TCP", () => {

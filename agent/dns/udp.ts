@@ -1,4 +1,5 @@
 import { createSocket, type Socket } from "node:dgram";
+import { createWriteBatches } from "../util/batched-writes.ts";
 import type { ClientResponder } from "./guard.ts";
 import type { Reply } from "./responder.ts";
 
@@ -27,6 +28,7 @@ export function createUdpSocket(host: string, respond: ClientResponder, admits?:
 		lookup: (address, _options, callback) => callback(null, address, isIpv6 ? 6 : 4),
 	});
 
+	const scheduleWrite = createWriteBatches();
 	let pendingCount = 0;
 	let closed = false;
 	socket.on("close", () => {
@@ -39,9 +41,13 @@ export function createUdpSocket(host: string, respond: ClientResponder, admits?:
 		if (admits?.(from.address) === false) return;
 
 		const send = (reply: Reply) => {
-			// Without a callback, Node ignores send errors and saves a tick for each answer. UDP does not guarantee delivery
-			// anyway.
-			if (reply !== undefined && !closed) socket.send(reply, from.port, from.address);
+			if (reply === undefined) return;
+
+			scheduleWrite(from, () => {
+				// Without a callback, Node ignores send errors and saves a tick for each answer. UDP does not guarantee
+				// delivery anyway.
+				if (!closed) socket.send(reply, from.port, from.address);
+			});
 		};
 
 		const result = respond(packet, "udp", from.address);

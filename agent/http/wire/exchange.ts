@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { WatchSet } from "../../endpoints/index.ts";
+import type { ScheduleWrite } from "../../util/batched-writes.ts";
 import type { Route } from "../handler/route.ts";
-import type { ScheduleWrite } from "./batched-writes.ts";
 import { contentPieces, type EncodedBody } from "./encode-body.ts";
 import { isLarge, writePaced } from "./paced-write.ts";
 import { hasBody, type ReadBody, readBody } from "./read-body.ts";

@@ -6,7 +6,8 @@ export type ScheduleWrite = (connection: object, write: () => void) => void;
 
 /**
  * Delays writes until all requests that arrived in this turn of the event loop have been handled. Handling all requests
- * first and then making all system calls keeps the CPU caches warm, which saves up to a third of a small read's time.
+ * first and then making all system calls keeps the CPU caches warm and wakes a local client less often, which saves
+ * about a third of a small read's time.
  */
 export function createWriteBatches(): ScheduleWrite {
 	const batch: (() => void)[] = [];
