@@ -22,7 +22,7 @@ export interface Candidate {
 export async function checkLimits(
 	candidate: Candidate,
 	limits: LimitsConfig,
-	environment: Readonly<Record<string, string>>,
+	variables: () => Readonly<Record<string, string>>,
 ): Promise<void> {
 	const { destination, temporary, text } = candidate;
 	const reject = (reason: string, cause?: unknown): never => {
@@ -42,6 +42,7 @@ export async function checkLimits(
 	if (limits.check === undefined) return;
 	// Substitute the path of the temporary file into the check command.
 	const command = withSource(limits.check, temporary);
+	const environment = variables();
 	await runCommand(command, { environment, timeoutMs: limits.checkTimeoutMs, capture: true }).catch((error: unknown) =>
 		reject(`check: ${errorMessage(error)}`, error),
 	);

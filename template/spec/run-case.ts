@@ -136,7 +136,7 @@ async function runChecks({ template }: SpecCase, text: string): Promise<string |
 			const environment = Object.fromEntries(
 				Object.entries(process.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
 			);
-			await checkLimits({ ...file, temporary }, template.limits, environment);
+			await checkLimits({ ...file, temporary }, template.limits, () => environment);
 		}
 		return undefined;
 	} catch (error) {
