@@ -2,11 +2,11 @@ import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { TemplateConfig } from "../config/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
-import { type ExistingFile, type PreparedFile, prepareFile } from "./write-file.ts";
+import { type ExistingFile, type PreparedFile, prepareFile, type WriteSettings } from "./write-file.ts";
 
 /** A rendered text and the settings of its destination file. */
 export interface PublishedFile {
-	readonly settings: TemplateConfig;
+	readonly settings: TemplateConfig & WriteSettings;
 	readonly text: string;
 	/** Whether its template has used a secret, in which case the text must not be shown. */
 	readonly isSecret?: boolean;

@@ -10,10 +10,16 @@ import { groupId, userId } from "./owner.ts";
 export type WriteSettings = Pick<
 	TemplateConfig,
 	"destination" | "mode" | "user" | "group" | "backup" | "createDirs" | "compat"
->;
+> & {
+	/** Whether the text may contain secrets, so that other users must not read a new file. */
+	readonly hasSecrets?: boolean;
+};
 
-/** Default mode of a new file. */
-const newFileMode = 0o644;
+/** Returns the default mode of a new file. Secrets are readable only by the owner, and by a `group` that is set. */
+function newFileMode({ hasSecrets, group, compat }: WriteSettings): number {
+	if (hasSecrets !== true || compat === true) return 0o644;
+	return group === undefined ? 0o600 : 0o640;
+}
 
 /** An existing destination. */
 export interface ExistingFile {
@@ -107,7 +113,7 @@ export async function prepareFile(
 	if (same) return undefined;
 	if (destination === "") throw new DiscoError("DESTINATION_MISSING", "missing destination; use SOURCE:DESTINATION");
 
-	const mode = settings.mode ?? existing?.mode ?? newFileMode;
+	const mode = settings.mode ?? existing?.mode ?? newFileMode(settings);
 	const withDestinationError = <T>(step: () => Promise<T>): Promise<T> =>
 		step().catch((error: unknown) => throwUnwritable(destination, error));
 	const staged = await withDestinationError(async () => {

@@ -1,3 +1,4 @@
+import { chmodSync, rmSync, statSync } from "node:fs";
 import { expect, it } from "vitest";
 import { createLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
@@ -73,6 +74,27 @@ it.each([true, false])("the change of a file with secrets (%s) is not reported t
 	const { write } = await prepare('perms = "0644"', { isSecret });
 
 	expect((await write()).change?.().includes("hush")).toBe(!isSecret);
+});
+
+it.skipIf(process.platform === "win32").each([
+	["", true, 0o600],
+	[`group = "${process.getgid?.()}"`, true, 0o640],
+	['perms = "0644"', true, 0o644],
+	["", false, 0o644],
+])("a new file with the settings '%s' and secrets (%s) gets the mode %d", async (settings, isSecret, mode) => {
+	const { dir, write, output } = await prepare(settings, { isSecret });
+	rmSync(dir.path("out"));
+
+	await write();
+	expect([statSync(dir.path("out")).mode & 0o777, output().includes("readable")]).toEqual([mode, false]);
+});
+
+it.skipIf(process.platform === "win32")("an existing file with secrets stays readable, with a warning", async () => {
+	const { dir, write, output } = await prepare("", { isSecret: true });
+	chmodSync(dir.path("out"), 0o644);
+
+	await write();
+	expect([statSync(dir.path("out")).mode & 0o777, output().includes("readable")]).toEqual([0o644, true]);
 });
 
 it("backs up the old file, marks the change as pending, and rolls it back", async () => {
