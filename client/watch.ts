@@ -1,6 +1,7 @@
 import { backoffMs } from "../lib/async/backoff.ts";
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
+import { denialReason } from "../protocol/tools/denial-tracker.ts";
 import { type AgentReturn, probeIntervalMs } from "./agent-return.ts";
 import { mayBeCutOff } from "./cut-off.ts";
 import type { ReadResult } from "./http/read.ts";
@@ -46,8 +47,8 @@ export interface WatchOptions {
 
 const waitMsDefault = 60_000;
 /**
- * Maximum wait of the query that follows a response that was filtered by ACLs. Granting a permission does not wake a
- * blocking query, so a short wait is the only way to notice the newly visible entries soon.
+ * Maximum wait of the query that follows a denial, or a response that was filtered by ACLs. Granting a permission does
+ * not wake a blocking query, so a short wait is the only way to notice it soon.
  */
 const filteredWaitMs = 5_000;
 const backoffFirstMsDefault = 250;
@@ -89,6 +90,7 @@ export async function* watch<T>(
 	let failuresBeforeReturn = 0;
 	let quickResponseCount = 0;
 	let isFiltered = false;
+	let wasDenied = false;
 	/**
 	 * Set if the agent was unreachable. It may have lost its data, and its index would then take a long time to catch up
 	 * with ours, so the next read must not block.
@@ -109,14 +111,16 @@ export async function* watch<T>(
 		try {
 			response = await read({
 				index: queryIndex,
-				waitMs: isFiltered ? Math.min(waitMs, filteredWaitMs) : waitMs,
+				waitMs: isFiltered || wasDenied ? Math.min(waitMs, filteredWaitMs) : waitMs,
 				signal,
 			});
+			wasDenied = false;
 			failures = 0;
 			failuresBeforeReturn = 0;
 		} catch (thrown) {
 			if (signal.aborted) return;
 			const error = asDiscoError(thrown);
+			wasDenied ||= denialReason(error) !== undefined;
 			wasUnreachable ||= error.code === "AGENT_UNREACHABLE";
 			wasCutOff = mayBeCutOff(error, queryIndex, options.clock.monotonicMs() - startedAtMs);
 			if (wasCutOff) continue;

@@ -6,7 +6,7 @@ import { createHiddenEntriesWarner } from "../protocol/tools/hidden-entries.ts";
 import { announcedState, describeSource } from "./announcement.ts";
 import type { Config } from "./config.ts";
 import { orderedResponses, type SourceResponse } from "./environment.ts";
-import type { AgentSource } from "./source.ts";
+import type { AgentSource, Source } from "./source.ts";
 import { watchSecrets } from "./watch-secrets.ts";
 import { type SourceWatcher, watchSources } from "./watch-sources.ts";
 
@@ -24,7 +24,7 @@ export interface Session {
 	isDegraded(): boolean;
 	/** Returns Vault's responses, or undefined until there is one for every secret. */
 	secretResponses(): readonly SourceResponse[] | undefined;
-	/** Returns why the last keys of a source stay in use although the agent no longer has them, if that is so. */
+	/** Returns why the last keys of a source stay in use although they are gone or cannot be read, if that is so. */
 	problem(): string | undefined;
 	close(): void;
 }
@@ -65,6 +65,8 @@ export function openSession(options: {
 	const responses = new Map<string, SourceResponse>();
 	/** The message about each source whose keys have disappeared, by its ID. */
 	const lostKeys = new Map<string, string>();
+	/** The message about each source that has responded before, and is now denied, by its ID. */
+	const denials = new Map<string, string>();
 	let lastChange: { readonly atMs: number; readonly cause: string } | undefined;
 	const tool = {
 		name: "disco-env",
@@ -113,6 +115,15 @@ export function openSession(options: {
 		options.logger.error(message);
 	};
 
+	const onDenial = (source: Source, isDenied: boolean) => {
+		if (!isDenied) denials.delete(source.id);
+		else if (responses.has(source.id))
+			denials.set(
+				source.id,
+				`the token may no longer read the ${describeSource(source)}, so the last values stay in use`,
+			);
+	};
+
 	// The first failure during startup makes the fallback available, so check whether the command can start now.
 	const onTransientError = () => {
 		if (hasFailedRead || allResponses() !== undefined) return;
@@ -129,6 +140,7 @@ export function openSession(options: {
 			onResponse(response.source.id, response);
 		},
 		onTransientError,
+		onDenial,
 		onFailure,
 	});
 
@@ -140,6 +152,7 @@ export function openSession(options: {
 		logger: options.logger,
 		onResponse,
 		onKeysLost,
+		onDenial,
 		onTransientError,
 		onFailure,
 	});
@@ -151,7 +164,7 @@ export function openSession(options: {
 			const all = orderedResponses(secretSources, responses);
 			return all.length === secretSources.length ? all : undefined;
 		},
-		problem: () => [...lostKeys.values()][0],
+		problem: () => [...lostKeys.values(), ...denials.values()][0],
 		close() {
 			secretWatcher.close();
 			quiescence.cancel();

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { DiscoError } from "../lib/errors.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type Secret, versionedData } from "../lib/secrets/request.ts";
+import { isDenial } from "../protocol/tools/denial-tracker.ts";
 import type { Config } from "./config.ts";
 import type { SecretResponse } from "./environment.ts";
 import type { SecretSource } from "./source.ts";
@@ -17,6 +18,8 @@ interface Options {
 	readonly onResponse: (response: SecretResponse, previousEndMs: number | undefined) => void;
 	/** Called when Vault is not responding and the cache may have the secrets. */
 	readonly onTransientError: () => void;
+	/** Called when the read of a secret is denied, and with false when one succeeds. */
+	readonly onDenial: (source: SecretSource, isDenied: boolean) => void;
 	readonly onFailure: (error: DiscoError) => void;
 }
 
@@ -34,7 +37,7 @@ export function watchSecrets(options: Options): SourceWatcher {
 
 function watchSecret(
 	source: SecretSource,
-	{ config, secrets, onResponse, onTransientError, onFailure }: Options,
+	{ config, secrets, onResponse, onTransientError, onDenial, onFailure }: Options,
 ): AbortController {
 	const stop = new AbortController();
 	let previousSecret: Secret | null | undefined;
@@ -53,10 +56,16 @@ function watchSecret(
 		if (previousSecret !== undefined && isStatic && !isDeepStrictEqual(previousSecret?.Data, secret?.Data))
 			changeCount++;
 		previousSecret = secret;
+		onDenial(source, false);
 
 		// Prefer Vault's own version number, which only KV version 2 has.
 		const version = (secret && versionedData(secret)?.version) ?? changeCount;
 		onResponse({ kind: "secret", source, secret, version: JSON.stringify(version) }, previousEndMs);
+	};
+
+	const reportRetry = (error: DiscoError) => {
+		reportIfUnavailable(error);
+		if (isDenial(error)) onDenial(source, true);
 	};
 
 	const reportFailure = (error: DiscoError) => {
@@ -64,10 +73,6 @@ function watchSecret(
 		onFailure(error);
 	};
 
-	secrets.follow(
-		source.request,
-		{ onValue, onTransientError: reportIfUnavailable, onFailure: reportFailure },
-		stop.signal,
-	);
+	secrets.follow(source.request, { onValue, onTransientError: reportRetry, onFailure: reportFailure }, stop.signal);
 	return stop;
 }

@@ -31,6 +31,8 @@ export function watchSources(options: {
 	readonly logger: Logger;
 	readonly onResponse: (id: string, response: SourceResponse) => void;
 	readonly onKeysLost: (source: AgentSource) => void;
+	/** Called when the read of a required source is denied, and with false when one succeeds. */
+	readonly onDenial: (source: AgentSource, isDenied: boolean) => void;
 	/** Called after each failed read that will be retried. */
 	readonly onTransientError: () => void;
 	readonly onFailure: (error: DiscoError) => void;
@@ -49,9 +51,12 @@ export function watchSources(options: {
 			(value) => value.kind !== "entries" && hasNoKeys(value),
 		);
 		const watchesDeletions = !config.compat && (source.kind === "prefix" || source.kind === "key");
-		const read = (query: WatchQuery) => {
+		const read = async (query: WatchQuery) => {
 			const readAt = (index: number) => readSource(options.client, source, { ...query, index }, config.maxStaleMs);
-			return watchesDeletions ? witness.read(query.index, readAt) : readAt(query.index);
+			const result = await (watchesDeletions ? witness.read(query.index, readAt) : readAt(query.index));
+			// The watch yields nothing if the index has not changed.
+			options.onDenial(source, false);
+			return result;
 		};
 
 		const responses = watch(read, {
@@ -73,6 +78,7 @@ export function watchSources(options: {
 				// The cache and the defaults stand in for an agent that is not responding. They must not hide a missing
 				// permission.
 				if (!isDenied) options.onTransientError();
+				else if (!isOptional(source)) options.onDenial(source, true);
 				if (config.once && (attempt >= config.retry.attemptsMax || !error.retryable)) return "stop";
 
 				// A denial that has already been logged is repeated only at the debug level.

@@ -45,3 +45,10 @@ export function denialReason(error: Error): string | undefined {
 	if (errorCode(error) !== "HTTP_STATUS" || !("status" in error) || error.status !== 403) return undefined;
 	return "body" in error ? String(error.body) : error.message;
 }
+
+/** Returns whether the agent or Vault has refused a read. Unlike an outage, that lasts until somebody acts. */
+export function isDenial(error: Error): boolean {
+	const code = errorCode(error);
+	if (code === "VAULT_STATUS") return "status" in error && error.status === 403;
+	return code === "VAULT_LOGIN_REFUSED" || code === "VAULT_TOKEN_INVALID" || denialReason(error) !== undefined;
+}

@@ -1,5 +1,6 @@
 import { type Client, watch } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
+import { isDenial } from "../../protocol/tools/denial-tracker.ts";
 import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { EmptyHold } from "./empty-hold.ts";
 
@@ -12,6 +13,8 @@ export interface FollowSettings {
 	readonly signal: AbortSignal;
 	/** Called with a message when a query has failed and will be retried, and with undefined when a query succeeds. */
 	readonly onError: (message: string | undefined) => void;
+	/** Has an entry for each watch whose reads are denied, until one succeeds or the watch ends. */
+	readonly deniedWatches?: Set<unknown> | undefined;
 }
 
 /** The settings for the instances of a service, which `dependency` reads. */
@@ -41,11 +44,13 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 
 /** Yields each result of a dependency until `signal` is aborted, and retries after every failure. */
 export function follow(settings: FollowSettings) {
-	const { client, clock, random, waitMs, signal, dependency } = settings;
+	const { client, clock, random, waitMs, signal, dependency, deniedWatches } = settings;
+	signal.addEventListener("abort", () => deniedWatches?.delete(settings), { once: true });
 
 	return watch(
 		async (query) => {
 			const result = await dependency.fetch({ client, clock }, { ...query, consistency: "default" });
+			deniedWatches?.delete(settings);
 			settings.onError(undefined);
 			return { ...result, knownLeader: true };
 		},
@@ -59,6 +64,7 @@ export function follow(settings: FollowSettings) {
 			burstPauseMs: 50,
 			agentReturn: client.agentReturn,
 			onError: ({ error }) => {
+				if (isDenial(error) && !signal.aborted) deniedWatches?.add(settings);
 				settings.onError(error.message);
 				return "retry";
 			},

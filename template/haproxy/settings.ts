@@ -15,6 +15,8 @@ export interface DriverDependencies {
 	readonly once: boolean;
 	/** Called when every HAProxy has applied a change. The change's `receivedMs` comes from the clock's `monotonicMs`. */
 	readonly onApplied?: (change: AppliedChange) => void;
+	/** Has an entry for each watch whose reads are denied. */
+	readonly deniedWatches?: Set<unknown>;
 	readonly findBlockedPort: (reload: PlannedReload) => Promise<string | undefined>;
 	/** Called when the templates must be executed again, although their data has not changed. */
 	readonly onRenderDue: () => void;

@@ -8,6 +8,7 @@ import type { Supervisor } from "../process/supervisor.ts";
 import type { SourceWatch } from "../render/hot-reload.ts";
 import type { RenderingDependencies } from "../render/recorder.ts";
 import type { ChangeTimes } from "../report/change-times.ts";
+import type { NginxWatch } from "../report/nginx-watch.ts";
 import type { WatchHealth } from "../report/watch-health.ts";
 import type { Runner, Watches } from "../runner/index.ts";
 import type { Source } from "../sources/agent-client.ts";
@@ -48,6 +49,7 @@ export interface PreparedSession extends Dependencies, LoadedUnits {
 	readonly renderingDeps: RenderingDependencies;
 	readonly program: Supervisor;
 	readonly health: WatchHealth;
+	readonly nginx: NginxWatch;
 	readonly watches: Watches;
 	readonly sharing: Sharing | undefined;
 	readonly runner: Runner;

@@ -1,6 +1,7 @@
 import { nodeClock, notifySystemdReady } from "../../lib/node/index.ts";
 import { createExecMark } from "../process/exec-mark.ts";
 import type { Supervisor } from "../process/supervisor.ts";
+import { createNginxWatch } from "../report/nginx-watch.ts";
 import { createWatchHealth } from "../report/watch-health.ts";
 import { createRunner, type Runner, type RunnerTemplate } from "../runner/index.ts";
 import { createSharing, type Sharing } from "../sources/sharing.ts";
@@ -24,10 +25,11 @@ export function createRunnerAndWatches(
 	templates: readonly RunnerTemplate[],
 	program: Supervisor,
 	options: SessionOptions,
-): Pick<PreparedSession, "health" | "watches" | "sharing" | "runner"> {
+): Pick<PreparedSession, "health" | "nginx" | "watches" | "sharing" | "runner"> {
 	const { config, log, haproxy, balancer } = deps;
 
 	const health = createWatchHealth(nodeClock.nowMs);
+	const nginx = createNginxWatch(units.flatMap(({ members }) => members.map((each) => each.config.destination)));
 	// The watches and the runner refer to each other, but the watches do not call the runner until it exists.
 	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
 	const sharing = createSessionSharing(deps, templates, () => runner);
@@ -59,7 +61,9 @@ export function createRunnerAndWatches(
 
 			const notify = () => notifyExec(changed, program, balancer);
 			const runs = (isFirst || changed) && !isSkipped;
-			return runs ? haproxy.aroundExec(notify, programEnd.signal) : notify();
+			const error = await (runs ? haproxy.aroundExec(notify, programEnd.signal) : notify());
+			nginx.look();
+			return error;
 		},
 		onEarlyRepair: () => haproxy.aroundExec(() => notifyExec(/* changed */ true, program, balancer), programEnd.signal),
 		settle: () => Promise.all(haproxy.active.map((driver) => driver.settled(haproxySyncTimeoutMs))),
@@ -77,7 +81,7 @@ export function createRunnerAndWatches(
 		...(sharing === undefined ? {} : { sharing: withoutGroups(sharing, config.templates.length) }),
 	});
 
-	return { health, watches, sharing, runner };
+	return { health, nginx, watches, sharing, runner };
 }
 
 /** Returns the destinations of the templates that use `pkiCert`. */

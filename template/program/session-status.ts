@@ -14,10 +14,12 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 	const haproxyProblem = haproxy.problem();
 	const routes = balancer?.status();
 	const expiries = secrets.expiries();
+	// A template that waits or has failed gives a more precise reason.
+	const isRendered = reports.every(({ state }) => state === "rendered");
+	const problem = isRendered ? findProblem(session) : undefined;
 
 	const status: Status = {
-		Ready:
-			reports.every(({ state }) => state === "rendered") && haproxyProblem === undefined && routes?.Ready !== false,
+		Ready: isRendered && problem === undefined && haproxyProblem === undefined && routes?.Ready !== false,
 		Agent: client.address,
 		Watches: watches.size(),
 		WatchRestarts: health.restarts(),
@@ -27,11 +29,19 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 		),
 		...(blocks.length === 0 && balancer === undefined ? {} : { Haproxy: blocks }),
 		...(haproxyProblem === undefined ? {} : { HaproxyProblem: haproxyProblem }),
+		...(problem === undefined ? {} : { Problem: problem }),
 		...(expiries.length === 0 ? {} : { Expiries: expiries }),
 		Balancer: routes,
 	};
 
 	return redactedStatus(status, (text) => secrets.redactor.redact(text));
+}
+
+/** Returns why files that are rendered no longer follow their data, or no longer have a reader. */
+function findProblem({ health, watches, haproxy, nginx }: PreparedSession): string | undefined {
+	if (health.hasDenial(watches.has) || haproxy.hasDenial)
+		return "a read is denied, so the files no longer follow changes; disco-template's log names the missing permission";
+	return nginx.problem();
 }
 
 export function describeDestination({ group, members }: Unit): string {

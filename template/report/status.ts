@@ -63,6 +63,8 @@ export interface Status {
 	readonly Haproxy?: readonly HaproxyStatus[];
 	/** The reason why HAProxy keeps the program from being ready. */
 	readonly HaproxyProblem?: string;
+	/** Another reason why the program is not ready, although its files are rendered. */
+	readonly Problem?: string;
 	/** Absent if the configuration has no `routes` block. */
 	readonly Balancer?: BalancerStatus | undefined;
 }
@@ -138,6 +140,7 @@ export function formatStatus(status: Status): string {
 	for (const route of Balancer?.Routes ?? []) lines.push(...formatRouteLines(route));
 
 	if (status.HaproxyProblem !== undefined) lines.push(`problem   ${status.HaproxyProblem}`);
+	if (status.Problem !== undefined) lines.push(`problem   ${status.Problem}`);
 
 	return `${[...lines, ...formatHaproxyStatus(Haproxy)].map(oneLine).join("\n")}\n`;
 }

@@ -1,3 +1,4 @@
+import { isDenial } from "../../protocol/tools/denial-tracker.ts";
 import { absentReason, classifyReadError, noResponseReason, type Reason } from "./reasons.ts";
 
 /** A watch whose last read failed. */
@@ -30,10 +31,15 @@ export interface WatchHealth {
 	 * are no longer watched, according to `isWatched`.
 	 */
 	listFailing(isWatched: (id: string) => boolean): readonly FailingWatch[];
+	/** Returns whether a watched dependency has been denied since its last successful read. */
+	hasDenial(isWatched: (id: string) => boolean): boolean;
 }
 
 export function createWatchHealth(nowMs: () => number): WatchHealth {
-	const failures = new Map<string, { readonly sinceMs: number; readonly reason: Reason }>();
+	const failures = new Map<
+		string,
+		{ readonly sinceMs: number; readonly reason: Reason; readonly wasDenied: boolean }
+	>();
 	/**
 	 * The reasons why data is missing. A dependency without an entry either has data or has not received a response yet.
 	 */
@@ -43,7 +49,8 @@ export function createWatchHealth(nowMs: () => number): WatchHealth {
 	return {
 		failed(id, error) {
 			const reason = classifyReadError(error);
-			failures.set(id, { sinceMs: failures.get(id)?.sinceMs ?? nowMs(), reason });
+			const { sinceMs = nowMs(), wasDenied = false } = failures.get(id) ?? {};
+			failures.set(id, { sinceMs, reason, wasDenied: wasDenied || isDenial(error) });
 			reasons.set(id, reason);
 		},
 		succeeded: (id) => void failures.delete(id),
@@ -54,6 +61,7 @@ export function createWatchHealth(nowMs: () => number): WatchHealth {
 			restarts++;
 		},
 		restarts: () => restarts,
+		hasDenial: (isWatched) => [...failures].some(([id, { wasDenied }]) => wasDenied && isWatched(id)),
 		listFailing(isWatched) {
 			for (const id of [...failures.keys()]) if (!isWatched(id)) failures.delete(id);
 			return [...failures].map(([Dependency, { sinceMs, reason }]) => ({

@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { chmodSync, existsSync } from "node:fs";
+import { chmodSync, existsSync, statSync } from "node:fs";
 import { inflateSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
 import { acquireLock, kvBytes } from "../../client/index.ts";
@@ -117,6 +117,38 @@ it("logs in with auto_auth, and keeps its child while Vault is sealed", async ()
 
 	expect(program.output().match(/\[(?:WARN|ERROR)\].*/g)).toEqual([expect.stringContaining("Vault is sealed")]);
 	expect([existsSync(path("id")), content("token")]).toEqual([false, expect.stringMatching(/^hvs\./)]);
+});
+
+it("is not ready while Vault refuses a secret that it has delivered before", async () => {
+	const allow = (capability: string) =>
+		vault.call("sys/policies/acl/lost", { policy: `path "secret/*" { capabilities = ["${capability}"] }` });
+	await allow("read");
+	await vault.call("secret/data/lost", { data: { v: "one" } });
+	const token = (await vault.call("auth/token/create", { policies: ["lost"] })).auth.client_token;
+	file(
+		"c.hcl",
+		`vault { address = "${vault.address}", token = "${token}", default_lease_duration = "1s", retry { max_backoff = "250ms" } }`,
+	);
+	file("t", '{{ (secret "secret/lost").Data.data.v }}');
+
+	const ports = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
+	daemon("-config", path("c.hcl"), "-http", String(ports[0]), "-template", `${path("t")}:${path("out")}`);
+	envDaemon("-config", path("c.hcl"), "-http", String(ports[1]), "-secret", "secret/lost", "sleep", "600");
+	const readiness = () =>
+		Promise.all(ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/ready`)).status));
+	await expect.poll(readiness, { timeout: 30_000 }).toEqual([200, 200]);
+
+	// An outage of Vault is no denial, because all instances would fail their checks together.
+	vault.traffic.requests.length = 0;
+	vault.traffic.refuses = () => true;
+	await eventually("retries", () => count("data/lost") > 6);
+	expect(await readiness()).toEqual([200, 200]);
+	vault.traffic.refuses = () => false;
+
+	await allow("deny");
+	await expect.poll(readiness, { timeout: 30_000 }).toEqual([503, 503]);
+	await allow("read");
+	await expect.poll(readiness, { timeout: 30_000 }).toEqual([200, 200]);
 });
 
 it("restarts without the lock of a rolling restart when the child's secret is about to end", async () => {
@@ -253,7 +285,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 		expect(text, name).toMatch(/\w/);
 		expect(text, name).not.toMatch(new RegExp(`${marker}|${rootToken}|PRIVATE KEY`));
 	}
-	expect(outputs.templateLog?.match(/good contains secrets and is readable by all users/g)).toHaveLength(1);
+	expect(statSync(path("good")).mode & 0o777).toBe(0o600);
 	expect([outputs.keys, outputs.cache]).toEqual([expect.stringContaining("blue"), expect.stringContaining("blue")]);
 	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(`+blue ${marker}-new`);
 });

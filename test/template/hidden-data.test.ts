@@ -1,5 +1,5 @@
 import { mkdirSync } from "node:fs";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -108,6 +108,44 @@ describe("with a token", () => {
 		await change(rules);
 		await shows("out", "81");
 	});
+
+	test("a tool that loses a permission is not ready until it returns, unless its prefix is optional", async () => {
+		const nodes = 'node_prefix "" { policy = "read" }';
+		const rules = `${nodes} service "web" { policy = "read" } key_prefix "app/" { policy = "read" }`;
+		const { secret, change } = await tokenWith(rules);
+		file("key", '{{ key "app/color" }}');
+		file("servers", 'backend web\n{{ haproxyServers "web" }}\n');
+
+		const start = (tool: string, ...args: string[]) => {
+			const http = `${newHost()}:8480`;
+			const access = ["-consul-addr", agent.address, "-consul-token", secret, "-http", http];
+			const program = background(process.execPath, [`dist/disco-${tool}.js`, ...access, ...args]);
+			onTestFinished(() => program.stop());
+			return { program, http };
+		};
+		const tools = [
+			start("template", "-template", `${path("key")}:${path("key.out")}`),
+			start("template", "-template", `${path("servers")}:${path("servers.out")}`),
+			start("env", "-prefix", "app", "sleep", "600"),
+			start("env", "-optional-prefix", "app", "sleep", "600"),
+		];
+		const readiness = () => Promise.all(tools.map(async ({ http }) => (await fetch(`http://${http}/ready`)).status));
+		const announced = async () => {
+			const all = await admin.consumers.tools();
+			return tools.map(({ program }) => all.find(({ ID }) => ID === String(program.child.pid))?.Ready);
+		};
+		const patience = { timeout: 60_000 };
+		await expect.poll(readiness, patience).toEqual([200, 200, 200, 200]);
+
+		await change(nodes);
+		await eventually("the optional prefix's denial", () => tools[3]?.program.output().includes("key:read"));
+		await expect.poll(readiness, patience).toEqual([503, 503, 503, 200]);
+		await expect.poll(announced, patience).toEqual([false, false, false, true]);
+		expect(content("key.out")).toBe("green");
+
+		await change(rules);
+		await expect.poll(readiness, patience).toEqual([200, 200, 200, 200]);
+	}, 180_000);
 });
 
 describe("with a profile", () => {

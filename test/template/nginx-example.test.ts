@@ -5,6 +5,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { signalProcess } from "../../lib/process/group.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory } from "../support/busybox.ts";
@@ -235,6 +236,40 @@ test("the script signals neither another program nor another nginx with the save
 		await eventually("the end of nginx", () => site.processes().length === 0);
 	}
 	expect([sleeper.signalCode, other.processes()]).toEqual([null, workers]);
+});
+
+test("disco-template is not ready from nginx's death until its next start", async () => {
+	const site = prepare();
+	const http = `${site.host}:8480`;
+	const readiness = async () => (await fetch(`http://${http}/ready`)).status;
+	const instance = await site.addInstance("api-1");
+	site.start(["-template", "nginx.ctmpl:nginx.conf", "-exec", "reload", "-http", http]);
+	await site.serves(["api-1"]);
+	await expect.poll(readiness, { timeout: 30_000 }).toBe(200);
+
+	for (const pid of site.processes()) signalProcess(pid, "SIGKILL");
+	await expect.poll(readiness, { timeout: 30_000 }).toBe(503);
+	expect((await site.run("status", "-http", http)).stdout).toContain("nginx.conf has stopped");
+
+	// A start by hand counts, and so does the start that the next change causes.
+	expect(await reload(site)).toMatchObject({ exitCode: 0 });
+	expect(await readiness()).toBe(200);
+	for (const pid of site.processes()) signalProcess(pid, "SIGKILL");
+	await expect.poll(readiness, { timeout: 30_000 }).toBe(503);
+	await instance.deregister();
+	await expect.poll(readiness, { timeout: 30_000 }).toBe(200);
+
+	rmSync(site.path("nginx.pid"));
+	expect(await readiness()).toBe(200);
+});
+
+test("disco-template is ready if the pid file belongs to an nginx in another container", async () => {
+	const site = prepare();
+	const http = `${site.host}:8480`;
+	writeFileSync(site.path("nginx.pid"), `${process.pid}\n`);
+
+	site.start(["-template", "nginx.ctmpl:nginx.conf:true", "-http", http]);
+	await expect.poll(async () => (await fetch(`http://${http}/ready`)).status, { timeout: 30_000 }).toBe(200);
 });
 
 test.each([
