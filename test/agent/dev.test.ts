@@ -221,6 +221,30 @@ describe("disco dev", () => {
 		expect(await program.ended).toBe(0);
 	});
 
+	it("gives the sample's route up together with its last instance", async () => {
+		const program = dev(temporaryDir());
+		await eventually("the welcome", () => program.output().includes("disco is ready"));
+		const port = (await status()).Instances[1]?.Port;
+		const deregister = (id: string) =>
+			fetch(`http://${host}:8500/v1/agent/service/deregister/${id}`, { method: "PUT" });
+		const listRoutes = async () => {
+			const routes = start(["routes", `-http-addr=${host}:8500`]);
+			await routes.ended;
+			return routes.output();
+		};
+
+		await deregister("api-2");
+		await expect.poll(listRoutes, { timeout: 30_000 }).toMatch(/localhost\/demo +api +1\/1/);
+
+		await register("api", port);
+		await deregister("api-1");
+		await expect.poll(listRoutes, { timeout: 30_000 }).not.toContain("localhost/demo");
+		await expect.poll(() => ask("localhost", "/demo"), { timeout: 30_000 }).toBe("Hello from api-2");
+
+		program.child.kill("SIGTERM");
+		expect(await program.ended).toBe(0);
+	});
+
 	it("shows the file when HAProxy is not installed", async () => {
 		const dir = temporaryDir();
 		const program = dev(dir, ["-haproxy=/nonexistent/haproxy"]);

@@ -17,6 +17,7 @@ import { createJournal, type Journal } from "./journal.ts";
 import type { DevOptions } from "./options.ts";
 import { createProxy, type DevProxy } from "./proxy.ts";
 import { sampleRoute } from "./routing.ts";
+import { removeRouteWithSample } from "./sample-route.ts";
 import { waitForProxy, waitForRoute } from "./wait-for-proxy.ts";
 
 /** Stops one program, or releases one resource. */
@@ -87,6 +88,7 @@ async function startPrograms(
 	const watching = new AbortController();
 	closers.push(() => watching.abort());
 	void reportHealthChanges(client, "api", journal, watching.signal);
+	if (route !== undefined) void removeRouteWithSample(client, journal, watching.signal);
 	closers.push(() => instances?.stop());
 	await instances.start();
 

@@ -30,7 +30,8 @@ export function waitForRoute(client: Client, stopped: AbortSignal): Promise<bool
 	}, stopped);
 }
 
-async function waitUntil(isDone: () => Promise<boolean>, stopped: AbortSignal): Promise<boolean> {
+/** Repeats `isDone` until it returns true. Returns false on a timeout, or if `stopped` is aborted. */
+export async function waitUntil(isDone: () => Promise<boolean>, stopped: AbortSignal): Promise<boolean> {
 	const deadlineMs = nodeClock.monotonicMs() + waitMsMax;
 	while (!stopped.aborted && nodeClock.monotonicMs() < deadlineMs) {
 		if (await isDone()) return true;
