@@ -7,9 +7,12 @@ import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
+import { createDenialTracker, isDenial } from "../../protocol/tools/denial-tracker.ts";
 import type { RoutesConfig } from "../settings/index.ts";
 
 type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;
+
+const deniedEffect = "services are still served by name, but DNS does not answer for NAME.haproxy.service.consul";
 
 /**
  * Returns a function that starts to register this balancer as a service. A failed registration is retried until it
@@ -17,6 +20,7 @@ type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal
  */
 export function createSelfRegistration(config: RoutesConfig, { client, clock, log, signal }: Dependencies): () => void {
 	const queue = new InOrder();
+	const denials = createDenialTracker();
 	let latestGeneration = 0;
 
 	async function attempt(generation: number, backoff: Backoff): Promise<void> {
@@ -26,7 +30,10 @@ export function createSelfRegistration(config: RoutesConfig, { client, clock, lo
 				if (isCurrent) await register(config, client);
 			});
 		} catch (error) {
-			log.warn(`failed to register the service haproxy: ${errorMessage(error)}`);
+			// The token of disco-edge's balancer never has this permission, so a denial is logged only once.
+			const isRepeated = error instanceof Error && !denials.shouldLog("haproxy", error);
+			const effect = error instanceof Error && isDenial(error) ? `; ${deniedEffect}` : "";
+			if (!isRepeated) log.warn(`failed to register the service haproxy: ${errorMessage(error)}${effect}`);
 			void backoff.wait(clock, signal).then(() => attempt(generation, backoff));
 		}
 	}
