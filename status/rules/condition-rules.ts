@@ -30,7 +30,7 @@ function findLowDisks(facts: Facts): readonly Finding[] {
 	);
 
 	return servers.map(({ Name }) => {
-		const text = `server ${Name} has less than ${freeBytesWarning / 1024 ** 3} GiB left on its disk`;
+		const text = `server ${Name} has about ${freeBytesWarning / 1024 ** 3} GiB or less left on its disk`;
 		return { ...warning("disk-low", text, diskAdvice), ...about("node", Name) };
 	});
 }

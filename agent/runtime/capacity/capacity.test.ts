@@ -45,3 +45,11 @@ it.each([
 ])("%d MiB of %d MiB is little disk space: %s", (free, size, isLow) => {
 	expect(isDiskLow({ freeBytes: free * mebibyte, sizeBytes: size * mebibyte })).toBe(isLow);
 });
+
+it.each([
+	[2_100, false, false],
+	[2_100, true, true],
+	[2_400, true, false],
+])("%d MiB after a warning (%s) is little disk space: %s", (free, wasLow, isLow) => {
+	expect(isDiskLow({ freeBytes: free * mebibyte, sizeBytes: 20_000 * mebibyte }, wasLow)).toBe(isLow);
+});

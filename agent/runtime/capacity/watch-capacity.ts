@@ -23,6 +23,8 @@ import { defaultQuotaBytes } from "./budget.ts";
 const intervalMs = 2_000;
 /** Quota usage is announced in steps of this size, because each change is gossiped to all agents. */
 const percentStep = 5;
+/** A warning about the disk ends only this far above its threshold, so that it does not come and go. */
+const diskMarginFactor = 1.1;
 
 type Tags = AgentMemberRecord["tags"];
 
@@ -69,6 +71,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	const ownQuotaBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(readMemoryLimits());
 	let quotaBytes = ownQuotaBytes;
 	let space = unknownSpace;
+	let isLow = false;
 
 	const quota = new StateQuota({
 		store,
@@ -96,7 +99,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 			...(config.dev ? {} : { [conditionTags.quota]: String(ownQuotaBytes) }),
 			...(usedPercent() < stateWarningPercent ? {} : { [conditionTags.state]: String(usedPercent()) }),
 			...(failure === undefined ? {} : { [conditionTags.fault]: failure }),
-			...(isDiskLow(space) ? { [conditionTags.disk]: "low" } : {}),
+			...(isLow ? { [conditionTags.disk]: "low" } : {}),
 		};
 	}
 
@@ -128,6 +131,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 
 	async function measure(): Promise<void> {
 		if (engine.raft !== undefined) space = await readSpace(config.dataDir);
+		isLow = isDiskLow(space, isLow);
 		if (!isClosed) refresh();
 	}
 
@@ -168,8 +172,8 @@ function detectStorageFailure({ log, raft, etcd }: Engine, freeBytes: number): S
 }
 
 /** Returns whether the free space deserves a warning. A small volume that is mostly empty does not. */
-export function isDiskLow({ freeBytes, sizeBytes }: DiskSpace): boolean {
-	return freeBytes < Math.min(freeBytesWarning, sizeBytes / 2);
+export function isDiskLow({ freeBytes, sizeBytes }: DiskSpace, wasLow = false): boolean {
+	return freeBytes < Math.min(freeBytesWarning, sizeBytes / 2) * (wasLow ? diskMarginFactor : 1);
 }
 
 /**
