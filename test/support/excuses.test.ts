@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { documentedLimits, knownIssues } from "./excuses.ts";
 
-const entries = readFileSync("docs/reference/known-issues.md", "utf8").match(/^- \*\*.+?\*\*/gm) ?? [];
+const entries = readFileSync("docs/reference/known-issues.md", "utf8").match(/^- \*\*.+/gm) ?? [];
 
 test.each(Object.entries(knownIssues))("the excuse '%s' has one entry in the known issues", (_, text) => {
 	expect(entries.filter((entry) => entry.includes(text))).toHaveLength(1);

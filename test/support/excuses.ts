@@ -1,17 +1,14 @@
-/** The faults that tests tolerate. Each text is a part of one bold sentence in docs/reference/known-issues.md. */
+/** The faults that tests tolerate. Each text is a part of one entry in docs/reference/known-issues.md. */
 export const knownIssues = {
 	"stop signal": "A few requests get 502 when a container stops",
-	"held during a reload": "if it begins to wait for a container while HAProxy reloads",
-	"held under other rules": "Some waiting requests fail if the new container's route has other rules",
-	"held through two updates": "if a second update stops the new container",
+	"held during a reload": "if it begins to wait during a reload",
+	"held through two updates": "if a second update that reloads stops the new container",
 	"held during a crash": "if the balancer crashes or cannot change HAProxy",
 	"Docker restarts": "A restart of Docker interrupts",
 	"handed back": "if it reaches a container on another machine that is just stopping",
 	"killed stop-first": "A killed deployment can leave",
 	"short keep-alive": "A POST gets 502 if the application closes",
 	"HTTP/2 during a reload": "A reload of HAProxy refuses some HTTP/2 requests",
-	"old nginx": "a reload can close a keep-alive connection just as",
-	"miscounted resets": "The number of resets",
 	"leader of two": "Removing the leader of two servers",
 } as const;
 
@@ -23,6 +20,12 @@ export const documentedLimits = {
 		text: "While HAProxy does not reply there, a stopped container's address stays in use",
 	},
 	"broken page": { page: "docs/reference/deploy.md", text: "If a version's probe works but another page is broken" },
+	"held under other rules": { page: "docs/reference/balancer.md", text: "cannot be redirected, and fail" },
+	"old nginx": {
+		page: "docs/reference/own-proxy.md",
+		text: "a busy connection can lose a request at each reload",
+	},
+	"miscounted resets": { page: "docs/reference/balancer.md", text: "count some resets twice" },
 } as const;
 
 /** The failures that no balancer can prevent. Every other excuse is a known issue or a documented limit. */
