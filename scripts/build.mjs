@@ -230,15 +230,18 @@ async function asPart(code) {
 /**
  * Returns the object `__partExports`, which replaces the export statement of a bundled module. esbuild would put two
  * getters in front of each export, through which every call from another part would go. Only variables keep a getter,
- * because they may change.
+ * because they may change. The getters are added afterwards, because V8 stores a literal with getters as a hash table,
+ * and then cannot inline any call through it.
  */
 function exportsObject(statement, code) {
 	const list = statement.slice(statement.indexOf("{"));
 	const functions = new Set([...code.matchAll(/^(?:async )?function\*? ([\w$]+)\(/gm)].map(([, name]) => name));
-	const members = [...list.matchAll(/([\w$]+)(?: as ([\w$]+))?/g)].map(([, local, exported = local]) =>
-		functions.has(local) ? `${exported}: ${local}` : `get ${exported}() { return ${local}; }`,
-	);
-	return `var __partExports = { ${members.join(", ")} };`;
+	const [members, getters] = [[], []];
+	for (const [, local, exported = local] of list.matchAll(/([\w$]+)(?: as ([\w$]+))?/g)) {
+		if (functions.has(local)) members.push(`${exported}: ${local}`);
+		else getters.push(`${exported}: { enumerable: true, get: () => ${local} }`);
+	}
+	return `var __partExports = Object.defineProperties({ ${members.join(", ")} }, { ${getters.join(", ")} });`;
 }
 
 /** Loads these modules when one of their functions is first used. esbuild writes each use as `import_NAME.FUNCTION`. */
