@@ -104,9 +104,7 @@ function untypedNumber(state: State, node: NumberLiteral): GoValue {
 	const { forms, text } = node;
 	if (forms.complex !== undefined) return new Typed(complex128Type, forms.complex);
 
-	const isHexInteger = /^0[xX]/.test(text) && !/[pP]/.test(text);
-	const isWrittenAsFloat = !isHexInteger && !text.startsWith("'") && /[.eEpP]/.test(text);
-	if (forms.float !== undefined && isWrittenAsFloat) return goFloat(forms.float);
+	if (forms.float !== undefined && node.isWrittenAsFloat) return goFloat(forms.float);
 
 	if (forms.int !== undefined) return forms.int;
 	return fail(state, `${text} overflows int`);

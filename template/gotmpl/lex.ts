@@ -12,31 +12,35 @@ export type LexOptions = {
 
 const decimalDigits = "0123456789_";
 const hexDigits = "0123456789abcdefABCDEF_";
-const spaces = " \t\r\n";
+/** Matches the letters, digits and underscores at `lastIndex`. */
+const alphanumerics = /[\w\p{L}\p{Nd}]*/uy;
 
 /** A trim marker is the `- ` in `{{- ` or the ` -` in ` -}}`. It removes the whitespace next to the action. */
 const trimMarkerLength = 2;
 
-/** Splits a template into tokens. The last token is `eof` or `error`. */
-export function lex(text: string, options: LexOptions): Token[] {
-	const scan: Scan = { text, ...options, tokens: [], at: 0, line: 1, lineAt: 0, parens: 0 };
+/**
+ * Returns a function that splits the next part of a template into tokens: one action and the text before it. The last
+ * token of the last part is `eof` or `error`, and after that, the function returns undefined.
+ */
+export function createLexer(text: string, { left, right, notKeywords }: LexOptions): () => Token[] | undefined {
+	const scan: Scan = { text, left, right, notKeywords, tokens: [], at: 0, parens: 0 };
 	let step: Step = lexText;
-	while (step !== "done") step = step(scan);
-	return scan.tokens;
+
+	return () => {
+		if (step === "done") return undefined;
+		scan.tokens = [];
+		do step = step(scan);
+		while (step !== "done" && (step !== lexText || scan.tokens.length === 0));
+		return scan.tokens;
+	};
 }
 
 /** The state of the lexer. */
 type Scan = LexOptions & {
 	readonly text: string;
-	readonly tokens: Token[];
+	tokens: Token[];
 	/** The current offset in the text. */
 	at: number;
-	/**
-	 * `line` is the line number at the offset `lineAt`. `emit` moves both forward, so that each newline is counted only
-	 * once.
-	 */
-	line: number;
-	lineAt: number;
 	/** Number of open parentheses in the current action. */
 	parens: number;
 };
@@ -45,8 +49,7 @@ type Scan = LexOptions & {
 type Step = ((scan: Scan) => Step) | "done";
 
 function emit(scan: Scan, type: TokenType, start: number, value = scan.text.slice(start, scan.at)): void {
-	for (; scan.lineAt < start; scan.lineAt++) if (scan.text[scan.lineAt] === "\n") scan.line++;
-	scan.tokens.push({ type, value, at: start, line: scan.line });
+	scan.tokens.push({ type, value, at: start });
 }
 
 function fail(scan: Scan, start: number, reason: string): Step {
@@ -125,7 +128,7 @@ function lexAction(scan: Scan): Step {
 	const character = characterAt(scan.text, start);
 	if (character === "") return fail(scan, start, "unclosed action");
 	if (isSpace(character)) return lexSpace;
-	if (isAlphanumeric(character) && !isDigit(character)) return lexWord;
+	if (!isDigit(character) && skipAlphanumeric(scan)) return lexWord(scan, start);
 
 	scan.at += character.length;
 	switch (character) {
@@ -182,15 +185,13 @@ function lexSpace(scan: Scan): Step {
 	return lexAction;
 }
 
-/** Reads a keyword, a boolean or the name of a function. */
-function lexWord(scan: Scan): Step {
-	const start = scan.at;
-	skipAlphanumeric(scan);
+/** Emits a keyword, a boolean or the name of a function, which has already been consumed. */
+function lexWord(scan: Scan, start: number): Step {
 	const word = scan.text.slice(start, scan.at);
 
 	if (!isTerminator(scan)) return badCharacter(scan, start);
-	if (keywords.has(word) && !scan.notKeywords.has(word)) emit(scan, word as Keyword, start);
-	else emit(scan, word === "true" || word === "false" ? "bool" : "identifier", start);
+	if (keywords.has(word) && !scan.notKeywords.has(word)) emit(scan, word as Keyword, start, word);
+	else emit(scan, word === "true" || word === "false" ? "bool" : "identifier", start, word);
 	return lexAction;
 }
 
@@ -277,9 +278,9 @@ function scanNumber(scan: Scan): boolean {
 	}
 
 	accept(scan, "i");
-	const next = characterAt(scan.text, scan.at);
-	if (!isAlphanumeric(next)) return true;
-	scan.at += next.length;
+	const end = scan.at;
+	if (!skipAlphanumeric(scan)) return true;
+	scan.at = end + characterAt(scan.text, end).length;
 	return false;
 }
 
@@ -295,12 +296,13 @@ function acceptRun(scan: Scan, characters: string): void {
 	while (accept(scan, characters));
 }
 
-function skipAlphanumeric(scan: Scan): void {
-	for (;;) {
-		const character = characterAt(scan.text, scan.at);
-		if (!isAlphanumeric(character)) return;
-		scan.at += character.length;
-	}
+/** Consumes letters, digits and underscores, and returns whether there were any. */
+function skipAlphanumeric(scan: Scan): boolean {
+	const start = scan.at;
+	alphanumerics.lastIndex = start;
+	alphanumerics.test(scan.text);
+	scan.at = alphanumerics.lastIndex;
+	return scan.at > start;
 }
 
 /** Returns whether a name can end here. */
@@ -330,16 +332,11 @@ function isRightTrim(scan: Scan, at: number): boolean {
 }
 
 function isSpace(character: string | undefined): boolean {
-	return character !== undefined && character !== "" && spaces.includes(character);
+	return character === " " || character === "\n" || character === "\t" || character === "\r";
 }
 
 function isDigit(character: string | undefined): boolean {
 	return character !== undefined && character >= "0" && character <= "9";
-}
-
-function isAlphanumeric(character: string): boolean {
-	if (character < "\x80") return /^\w$/.test(character);
-	return /^[\p{L}\p{Nd}]$/u.test(character);
 }
 
 /** Returns the character at an offset, including both halves of a surrogate pair; `""` at the end of the text. */

@@ -75,6 +75,7 @@ export type NumberLiteral = {
 	readonly at: number;
 	readonly text: string;
 	readonly forms: NumberForms;
+	readonly isWrittenAsFloat: boolean;
 };
 
 export type StringLiteral = {

@@ -1,6 +1,6 @@
 import { parseError } from "./error.ts";
 import { quote } from "./format/quote.ts";
-import { lex } from "./lex.ts";
+import { createLexer } from "./lex.ts";
 import {
 	type Command,
 	describe,
@@ -37,14 +37,17 @@ const depthMax = 250;
  *
  * @throws TemplateError `TEMPLATE_PARSE`
  */
-export function parseTemplates(options: ParserOptions): Map<string, List> {
-	const notKeywords = new Set(["break", "continue"].filter(options.isFunction));
+export function parseTemplates({ name, text, left, right, isFunction }: ParserOptions): Map<string, List> {
+	const notKeywords = new Set(["break", "continue"].filter(isFunction));
 	const parser: Parser = {
-		...options,
-		tokens: lex(options.text, { left: options.left, right: options.right, notKeywords }),
+		name,
+		text,
+		isFunction,
+		lexPart: createLexer(text, { left, right, notKeywords }),
+		tokens: [],
 		next: 0,
-		furthest: 0,
-		actionLine: 0,
+		furthestAt: 0,
+		actionAt: undefined,
 		depth: 0,
 		definitions: new Map(),
 		scope: newScope(),
@@ -60,19 +63,21 @@ export function parseTemplates(options: ParserOptions): Map<string, List> {
 		}
 	}
 
-	define(parser, options.name, statements);
+	define(parser, name, statements);
 	return parser.definitions;
 }
 
 /** The state of the parser, which is a recursive descent parser that follows Go's text/template/parse. */
-type Parser = ParserOptions & {
-	readonly tokens: readonly Token[];
+type Parser = Omit<ParserOptions, "left" | "right"> & {
+	readonly lexPart: () => readonly Token[] | undefined;
+	/** The tokens of the current part. The parser never backs up into an earlier action, so those are not kept. */
+	tokens: readonly Token[];
 	/** Index of the next token to read. */
 	next: number;
-	/** Index of the last token that was examined; errors are reported on its line. */
-	furthest: number;
-	/** Line on which the current action starts; 0 outside actions. */
-	actionLine: number;
+	/** Offset of the last token that was examined; errors are reported on its line. */
+	furthestAt: number;
+	/** Offset at which the current action starts; undefined outside actions. */
+	actionAt: number | undefined;
 	depth: number;
 	readonly definitions: Map<string, List>;
 	scope: Scope;
@@ -97,37 +102,49 @@ function describeEnd(end: End): string {
 	return `{{${end.kind}}}`;
 }
 
+/** Returns a list without the room for 16 more items that `push` reserves, which would be most of the tree's size. */
+function trimmed<Item>(items: readonly Item[]): readonly Item[] {
+	return items.slice();
+}
+
 // ------------------------------------------------------------------------------------------------ tokens
 
 function fail(parser: Parser, reason: string): never {
-	throw parseError(parser.name, parser.tokens[parser.furthest]?.line ?? 1, reason);
+	throw parseError(parser.name, lineAt(parser, parser.furthestAt), reason);
 }
 
-function read(parser: Parser): Token {
-	const index = Math.min(parser.next, parser.tokens.length - 1);
-	parser.next = index + 1;
-	if (index > parser.furthest) parser.furthest = index;
-	return parser.tokens[index] as Token;
+function lineAt({ text }: Parser, offset: number): number {
+	return text.slice(0, offset).split("\n").length;
 }
 
 function peek(parser: Parser): Token {
-	const token = read(parser);
-	parser.next--;
+	if (parser.next === parser.tokens.length) {
+		// At the end of the text, the last token repeats.
+		parser.tokens = parser.lexPart() ?? parser.tokens.slice(-1);
+		parser.next = 0;
+	}
+
+	const token = parser.tokens[parser.next] as Token;
+	if (token.at > parser.furthestAt) parser.furthestAt = token.at;
 	return token;
 }
 
-function skipSpace(parser: Parser): void {
-	while (peek(parser).type === "space") read(parser);
-}
-
-function readNonSpace(parser: Parser): Token {
-	skipSpace(parser);
-	return read(parser);
+function read(parser: Parser): Token {
+	const token = peek(parser);
+	parser.next++;
+	return token;
 }
 
 function peekNonSpace(parser: Parser): Token {
-	skipSpace(parser);
-	return peek(parser);
+	let token = peek(parser);
+	for (; token.type === "space"; token = peek(parser)) parser.next++;
+	return token;
+}
+
+function readNonSpace(parser: Parser): Token {
+	const token = peekNonSpace(parser);
+	parser.next++;
+	return token;
 }
 
 function expect(parser: Parser, type: TokenType, context: string): Token {
@@ -141,10 +158,11 @@ function expect(parser: Parser, type: TokenType, context: string): Token {
  */
 function failUnexpected(parser: Parser, token: Token, context: string): never {
 	if (token.type !== "error") return fail(parser, `unexpected ${describeToken(token)} in ${context}`);
-	if (parser.actionLine === 0 || parser.actionLine === token.line) return fail(parser, token.value);
+	const actionLine = lineAt(parser, parser.actionAt ?? token.at);
+	if (actionLine === lineAt(parser, token.at)) return fail(parser, token.value);
 
 	// The action spans several lines, so the message also says where it starts, without repeating the word "action".
-	const origin = `started at ${parser.name}:${parser.actionLine}`;
+	const origin = `started at ${parser.name}:${actionLine}`;
 	const suffix = token.value.endsWith(" action") ? origin : `in action ${origin}`;
 	return fail(parser, `${token.value} ${suffix}`);
 }
@@ -213,7 +231,7 @@ function parseList(parser: Parser): { readonly list: List; readonly end: End } {
 		const item = parseItem(parser);
 		if (isEnd(item)) {
 			parser.depth--;
-			return { list, end: item };
+			return { list: trimmed(list), end: item };
 		}
 		list.push(item);
 	}
@@ -226,9 +244,9 @@ function parseItem(parser: Parser): Statement | End {
 	if (token.type === "text") return { kind: "text", at: token.at, text: token.value };
 	if (token.type !== "leftDelimiter") return failUnexpected(parser, token, "input");
 
-	parser.actionLine = token.line;
+	parser.actionAt = token.at;
 	const item = parseAction(parser);
-	parser.actionLine = 0;
+	parser.actionAt = undefined;
 	return item;
 }
 
@@ -347,7 +365,7 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 		}
 	});
 
-	return { kind: "pipe", at, variables, isAssignment, commands };
+	return { kind: "pipe", at, variables, isAssignment, commands: trimmed(commands) };
 }
 
 /**
@@ -405,7 +423,7 @@ function parseCommand(parser: Parser): Command {
 	}
 
 	if (words.length === 0) fail(parser, "empty command");
-	return { kind: "command", at, words };
+	return { kind: "command", at, words: trimmed(words) };
 }
 
 function parseParenthesized(parser: Parser): Pipe {
@@ -453,7 +471,11 @@ const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: To
 
 	number: (parser, { at, value }) => {
 		const forms = readNumber(value);
-		return "reason" in forms ? fail(parser, forms.reason) : { kind: "number", at, text: value, forms };
+		if ("reason" in forms) return fail(parser, forms.reason);
+
+		const isHexInteger = /^0[xX]/.test(value) && !/[pP]/.test(value);
+		const isWrittenAsFloat = !isHexInteger && !value.startsWith("'") && /[.eEpP]/.test(value);
+		return { kind: "number", at, text: value, forms, isWrittenAsFloat };
 	},
 
 	string: (parser, { at, value }) => {

@@ -48,8 +48,6 @@ export type Token = {
 	readonly value: string;
 	/** UTF-16 offset in the text. */
 	readonly at: number;
-	/** One-based number of the line on which the token starts. */
-	readonly line: number;
 };
 
 export const keywords: ReadonlySet<string> = new Set<Keyword>([

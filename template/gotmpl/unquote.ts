@@ -16,6 +16,7 @@ const escapes: ReadonlyMap<string, number> = new Map([
 /** Returns the value of a Go string literal in double quotes or backquotes; undefined if the literal is invalid. */
 export function unquote(literal: string): string | undefined {
 	if (literal.startsWith("`")) return literal.slice(1, -1).replaceAll("\r", "");
+	if (/^"[^"\\\n\ud800-\udfff]*"$/.test(literal)) return literal.slice(1, -1);
 
 	const parts: string[] = [];
 	const end = literal.length - 1;
