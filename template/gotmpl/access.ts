@@ -1,7 +1,7 @@
 /** Accesses the contents of values: elements, entries, fields, and the targets of pointers. */
 import { byteLength } from "./bytes.ts";
 import { compareKeys } from "./map-order.ts";
-import { anyType, type GoType, stringType } from "./types.ts";
+import { anyType, type GoType, type SliceType, stringType } from "./types.ts";
 import { type GoValue, goValue, rawOf, Typed } from "./values.ts";
 
 /** Returns the raw elements of a slice. */
@@ -15,7 +15,7 @@ export function sliceItems(value: GoValue): readonly unknown[] {
  * without a declared type.
  */
 export function elementType(value: GoValue): GoType {
-	return value instanceof Typed && "elem" in value.type ? value.type.elem : anyType;
+	return (value instanceof Typed ? (value.type as Partial<SliceType>).elem : undefined) ?? anyType;
 }
 
 /** Returns the type of a map's keys. */
@@ -86,16 +86,27 @@ export function mapEntries(value: GoValue): MapEntry[] {
 	const key = keyType(value);
 	const elem = elementType(value);
 	const entries: MapEntry[] = [];
-	const add = (element: unknown, rawKey: unknown) => entries.push([goValue(key, rawKey), goValue(elem, element)]);
-
-	if (raw instanceof Map) raw.forEach(add);
-	else for (const name of Object.keys(raw)) add((raw as Readonly<Record<string, unknown>>)[name], name);
+	if (raw instanceof Map) for (const entry of raw) entries.push([goValue(key, entry[0]), goValue(elem, entry[1])]);
+	else for (const [name, element] of Object.entries(raw)) entries.push([goValue(key, name), goValue(elem, element)]);
 	return entries;
 }
 
+/** `Array.prototype.sort` needs longer to start than an insertion sort needs for this many entries. */
+const insertedEntriesMax = 8;
+
 /** Returns the keys and elements of a map in the order in which Go prints and visits them. */
 export function sortedEntries(value: GoValue): MapEntry[] {
-	return mapEntries(value).sort(compareEntries);
+	const entries = mapEntries(value);
+	if (entries.length > insertedEntriesMax) return entries.sort(compareEntries);
+
+	for (let next = 1; next < entries.length; next++) {
+		const entry = entries[next] as MapEntry;
+		let at = next;
+		for (; at > 0 && compareEntries(entry, entries[at - 1] as MapEntry) < 0; at--)
+			entries[at] = entries[at - 1] as MapEntry;
+		entries[at] = entry;
+	}
+	return entries;
 }
 
 function compareEntries(a: MapEntry, b: MapEntry): number {

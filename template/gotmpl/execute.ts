@@ -24,7 +24,7 @@ import {
 	type Pipe,
 	type Statement,
 } from "./nodes.ts";
-import { type Binding, chargeSteps, fail, findBinding, type State, write } from "./state.ts";
+import { type Binding, chargeSteps, dropBindings, fail, findBinding, type State, write } from "./state.ts";
 import { isTrue } from "./truth.ts";
 import { type GoType, intType, stringType } from "./types.ts";
 import { type GoValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -132,7 +132,7 @@ function executeStatement(state: State, frames: Frames, frame: Frame, node: Stat
 function finishList(state: State, frames: Frames, frame: Frame): void {
 	const { loop } = frame;
 	if (loop !== undefined) {
-		state.bindings.length = loop.bindingCount;
+		dropBindings(state, loop.bindingCount);
 		if (nextIteration(state, frame, loop)) return;
 	}
 	leaveFrame(state, frames, frame);
@@ -140,7 +140,7 @@ function finishList(state: State, frames: Frames, frame: Frame): void {
 
 function leaveFrame(state: State, frames: Frames, frame: Frame): void {
 	frames.pop();
-	if (frame.caller === undefined) state.bindings.length = frame.outerBindingCount;
+	if (frame.caller === undefined) dropBindings(state, frame.outerBindingCount);
 	else {
 		state.bindings = frame.caller.bindings;
 		state.executing = frame.caller.executing;
@@ -220,7 +220,7 @@ function executeCondition(state: State, frames: Frames, frame: Frame, node: Bran
 		return;
 	}
 
-	if (node.otherwise === undefined) state.bindings.length = outerBindingCount;
+	if (node.otherwise === undefined) dropBindings(state, outerBindingCount);
 	else frames.push({ list: node.otherwise, next: 0, dot, staticType, outerBindingCount });
 }
 
@@ -253,7 +253,7 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 	const isInsideRecording = state.recording;
 	const recording = replayOrRecordLoop(state, node, value);
 	if (recording === "replayed") {
-		state.bindings.length = outerBindingCount;
+		dropBindings(state, outerBindingCount);
 		return;
 	}
 
@@ -277,7 +277,7 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 	}
 
 	recording?.end();
-	if (node.otherwise === undefined) state.bindings.length = outerBindingCount;
+	if (node.otherwise === undefined) dropBindings(state, outerBindingCount);
 	else {
 		const { dot, staticType } = outer;
 		frames.push({ list: node.otherwise, next: 0, dot, staticType, outerBindingCount, elseOfRange: true });

@@ -97,6 +97,11 @@ export function write(state: State, text: string): void {
 	state.output.push(text);
 }
 
+/** Ends the scope of all variables after the first `count`. Setting the list's length would take much longer. */
+export function dropBindings({ bindings }: State, count: number): void {
+	while (bindings.length > count) bindings.pop();
+}
+
 /** Returns the innermost variable with this name. */
 export function findBinding(state: State, name: string): Binding {
 	const { bindings } = state;

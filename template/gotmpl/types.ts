@@ -64,11 +64,16 @@ type Shape<T extends GoType> = T extends GoType ? Omit<T, keyof TypeBase> : neve
 const hasName = true;
 const hasNoName = false;
 
-/** Creates a type whose `underlying` refers to the type itself, which an object literal cannot express. */
-function makeType<T extends GoType>(text: string, named: boolean, shape: Shape<T>): T {
-	const type = { ...shape, text, named, methods: noMethods } as unknown as T & { underlying: GoType };
-	type.underlying = type;
-	return type;
+/**
+ * Creates a type, which is its own `underlying` type unless `shape` has one. Types of all kinds have the same properties
+ * in the same order, because V8 reads a property several times faster if it meets only one layout.
+ */
+function makeType<T extends GoType>(text: string, named: boolean, shape: Shape<T> & Partial<TypeBase>): T {
+	const all = shape as Readonly<Record<string, unknown>>;
+	const { kind, elem, key, fields, parameters, variadic, result, yields, methods = noMethods, underlying } = all;
+	const type = { kind, text, named, methods, underlying, elem, key, fields, parameters, variadic, result, yields };
+	type.underlying ??= type;
+	return type as unknown as T;
 }
 
 function basicType(kind: BasicKind): BasicType {
@@ -133,10 +138,9 @@ export function mapOf(key: GoType, elem: GoType): MapType {
 
 /** Returns the type `*ELEM`. */
 export function pointerTo(elem: GoType): PointerType {
-	return intern(pointers, elem, () => {
-		const type = makeType<PointerType>(`*${elem.text}`, hasNoName, { kind: "pointer", elem });
-		return { ...type, methods: elem.methods, underlying: type };
-	});
+	return intern(pointers, elem, () =>
+		makeType<PointerType>(`*${elem.text}`, hasNoName, { kind: "pointer", elem, methods: elem.methods }),
+	);
 }
 
 /** Returns the type `<-chan ELEM`. */
@@ -185,16 +189,16 @@ export function structType(name: string, fields: Readonly<Record<string, GoType>
 	const list = Object.entries(fields);
 	const text = name === "" ? `struct { ${list.map(([n, t]) => `${n} ${t.text}`).join("; ")} }` : name;
 
-	const type = makeType<StructType>(text, name !== "", {
+	return makeType<StructType>(text, name !== "", {
 		kind: "struct",
 		fields: new Map(list.map(([fieldName, fieldType]) => [fieldName, { name: fieldName, type: fieldType }])),
+		methods: new Map(Object.entries(methods)),
 	});
-	return { ...type, methods: new Map(Object.entries(methods)), underlying: type };
 }
 
 /** Creates a named type based on another type, such as `type ServiceTags []string`. */
 export function namedType<T extends GoType>(name: string, base: T, methods: Methods = {}): T {
-	return { ...base, text: name, named: true, methods: new Map(Object.entries(methods)), underlying: base.underlying };
+	return makeType<GoType>(name, hasName, { ...base, methods: new Map(Object.entries(methods)) }) as T;
 }
 
 /**

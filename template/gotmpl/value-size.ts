@@ -20,8 +20,8 @@ export function tooDeepError(): ValueLimitError {
 }
 
 interface Size {
-	readonly values: number;
-	readonly depth: number;
+	values: number;
+	depth: number;
 }
 
 /**
@@ -29,31 +29,32 @@ interface Size {
  * even for a list that has doubled itself many times, because each large list or map is measured once.
  */
 export function walkable<Value extends GoValue>(value: Value): Value {
-	if (typeof value === "object" && value !== null) measure(value, 0, new Map());
+	if (typeof value === "object" && value !== null) measure(value, 0, { values: 0, depth: 0 }, new Map());
 	return value;
 }
 
-function measure(value: unknown, level: number, known: Map<object, Size>): Size {
+/** Measures a value at a level, and adds its size to `total`, which is the size of the list or map that contains it. */
+function measure(value: unknown, level: number, total: Size, known: Map<object, Size>): void {
 	const raw = value instanceof Typed ? value.raw : value;
-	if (typeof raw === "string") return { values: 1 + raw.length / charactersPerValue, depth: 0 };
-	if (typeof raw !== "object" || raw === null) return { values: 1, depth: 0 };
-	if (!Array.isArray(raw) && !(raw instanceof Map)) return { values: recordValues, depth: 0 };
+	if (typeof raw === "string") total.values += 1 + raw.length / charactersPerValue;
+	else if (typeof raw !== "object" || raw === null) total.values++;
+	else if (!Array.isArray(raw) && !(raw instanceof Map)) total.values += recordValues;
+	else {
+		const size = known.get(raw) ?? measureItems(raw.values(), level, known);
+		if (size.values > remeasuredValuesMax) known.set(raw, size);
+		if (level + size.depth > valueDepthMax) throw tooDeepError();
+		total.values += size.values;
+		total.depth = Math.max(total.depth, size.depth + 1);
+	}
 
-	const size = known.get(raw) ?? measureItems(raw.values(), level, known);
-	if (size.values > remeasuredValuesMax) known.set(raw, size);
-	if (level + size.depth > valueDepthMax) throw tooDeepError();
-	return size;
+	if (level > 0 && total.values > valuesMax)
+		throw new ValueLimitError(`the value has more than ${valuesMax} parts (limit "values")`);
 }
 
 function measureItems(items: Iterable<unknown>, level: number, known: Map<object, Size>): Size {
 	if (level >= valueDepthMax) throw tooDeepError();
 
-	let [values, depth] = [1, 1];
-	for (const item of items) {
-		const size = measure(item, level + 1, known);
-		values += size.values;
-		depth = Math.max(depth, size.depth + 1);
-		if (values > valuesMax) throw new ValueLimitError(`the value has more than ${valuesMax} parts (limit "values")`);
-	}
-	return { values, depth };
+	const size = { values: 1, depth: 1 };
+	for (const item of items) measure(item, level + 1, size, known);
+	return size;
 }
