@@ -46,12 +46,9 @@ export const groupingFunctions: FunctionFamily = {
 	}),
 	byMeta: goFunc(byMetaType, (keys: string, list: readonly ServiceInstanceRecord[]) => {
 		const groups = new Map<string, ServiceInstanceRecord[]>();
+		const parsedKeys = keys.split(",").map((key) => key.split("|"));
 		for (const item of list ?? []) {
-			const meta = new Map(Object.entries(item.ServiceMeta ?? {}));
-			const name = keys
-				.split(",")
-				.map((key) => metaGroupName(key, meta))
-				.join("_");
+			const name = parsedKeys.map((key) => metaGroupName(key, item.ServiceMeta ?? {})).join("_");
 			getOrCreateGroup(groups, name, () => []).push(item);
 		}
 		return groups;
@@ -77,12 +74,12 @@ function getOrCreateGroup<Key, Group>(groups: Map<Key, Group>, key: Key, make: (
 }
 
 /**
- * Returns the part of a group's name that comes from one metadata key, which has the form `KEY` or `KEY|int`. Numbers
- * are padded with zeros, so that the groups sort numerically.
+ * Returns the part of a group's name that comes from one metadata key, which is `KEY` or `KEY|int`, split at the bar.
+ * Numbers are padded with zeros, so that the groups sort numerically.
  */
-function metaGroupName(key: string, meta: ReadonlyMap<string, string>): string {
-	const [name = "", kind] = key.split("|");
-	const value = meta.get(name) ?? "";
+function metaGroupName([name = "", kind]: readonly string[], meta: Readonly<Record<string, string>>): string {
+	const hasKey = Object.hasOwn(meta, name);
+	const value = (hasKey ? meta[name] : undefined) ?? "";
 
 	if (kind === "int") {
 		const digits = value === "" ? "0" : value;
@@ -94,7 +91,7 @@ function metaGroupName(key: string, meta: ReadonlyMap<string, string>): string {
 		return zeroPad(Number(digits));
 	}
 
-	const text = meta.has(name) ? value : `_no_${name}_`;
+	const text = hasKey ? value : `_no_${name}_`;
 	return text.replace(/[^A-Za-z0-9_-]/g, "_");
 }
 

@@ -4,7 +4,7 @@ import {
 	type GoValue,
 	goFloat,
 	goFunc,
-	kindOf,
+	isInteger,
 	rawOf,
 	Typed,
 	tooDeepError,
@@ -21,7 +21,6 @@ import {
 	fieldValue,
 	numberValue,
 	sliceElements,
-	sliceTypeOf,
 	sortedMapEntries,
 	stringValue,
 	structTypeOf,
@@ -93,33 +92,23 @@ export function toJson(value: GoValue, style: JsonStyle = {}): string {
 }
 
 function formatJson(value: GoValue, style: JsonStyle, level: number): string {
-	if (value === undefined || value === null) return "null";
-	if (value instanceof Typed && value.type.kind === "pointer" && value.raw === undefined) return "null";
+	const type = typeOf(value);
+	const raw = rawOf(value);
+	if (type === undefined || (type.kind === "pointer" && raw === undefined)) return "null";
 
-	const marshalMethod = value instanceof Typed ? value.type.methods.get("MarshalJSON") : undefined;
-	if (marshalMethod !== undefined) return String((marshalMethod.call as (raw: unknown) => unknown)(rawOf(value)));
+	const marshalMethod = value instanceof Typed ? type.methods.get("MarshalJSON") : undefined;
+	if (marshalMethod !== undefined) return String((marshalMethod.call as (raw: unknown) => unknown)(raw));
 
-	const text = stringValue(value);
-	if (text !== undefined) return jsonString(text, style.html !== false);
-	if (kindOf(value) === "bool") return String(value instanceof Typed ? value.raw : value);
-	const number = numberValue(value);
-	if (number !== undefined) return kindOf(value) === "float64" ? formatJsonFloat(Number(number)) : String(number);
-
-	const slice = sliceTypeOf(value);
-	if (slice?.elem === uint8Type) return `"${Buffer.from(rawBytes(value)).toString("base64")}"`;
-	const elements = sliceElements(value);
-	if (elements !== undefined) {
-		if (value instanceof Typed && value.raw === undefined) return "null";
-		return formatContainer(
-			"[",
-			"]",
-			elements.map((element) => formatJson(element, style, level + 1)),
-			style,
-			level,
-		);
+	if (type.kind === "string") return jsonString(String(raw), style.html !== false);
+	if (type.kind === "float64") return formatJsonFloat(Number(raw));
+	if (type.kind === "slice" && type.elem === uint8Type) return `"${Buffer.from(rawBytes(value)).toString("base64")}"`;
+	if ((type.kind === "slice" || type.kind === "map") && raw === undefined) return "null";
+	if (type.kind === "slice") {
+		const items = (sliceElements(value) ?? []).map((element) => formatJson(element, style, level + 1));
+		return formatContainer("[", "]", items, style, level);
 	}
 
-	if (value instanceof Typed && value.type.kind === "map" && value.raw === undefined) return "null";
+	if (type.kind === "bool" || isInteger(type.kind)) return String(raw);
 	return formatContainer("{", "}", formatMembers(value, style, level), style, level);
 }
 
@@ -185,11 +174,16 @@ const jsonEscapes: Readonly<Record<string, string>> = {
 	"\f": "\\f",
 };
 
-const mayNeedEscape = /[^ -~]|["\\<>&]/;
+/** Is 1 for each ASCII character that is never escaped. For short strings, a table is faster than an expression. */
+const isVerbatim = Uint8Array.from({ length: 128 }, (_, code) =>
+	Number(!/[^ -~]|["\\<>&]/.test(String.fromCharCode(code))),
+);
 
 /** Quotes a string for JSON, with the same escapes as Go 1.22 and later. */
 export function jsonString(text: string, html = true): string {
-	if (!mayNeedEscape.test(text)) return `"${text}"`;
+	let at = 0;
+	while (at < text.length && isVerbatim[text.charCodeAt(at)] === 1) at++;
+	if (at === text.length) return `"${text}"`;
 
 	const escaped = text.replace(/["\\\u2028\u2029<>&]|\p{Cc}|\p{Surrogate}/gu, (character) => {
 		const shortEscape = jsonEscapes[character];

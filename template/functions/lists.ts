@@ -37,11 +37,9 @@ function isIn(list: GoValue, needle: GoValue): boolean {
 	}
 
 	const needleText = stringValue(needle);
-	return (sliceElements(list) ?? []).some(
-		needleText === undefined
-			? (element) => sameValue(element, needle)
-			: (element) => stringValue(element) === needleText,
-	);
+	for (const element of sliceElements(list) ?? [])
+		if (needleText === undefined ? sameValue(element, needle) : stringValue(element) === needleText) return true;
+	return false;
 }
 
 /**

@@ -41,17 +41,18 @@ function asMap(value: GoValue): ReadonlyMap<string, GoValue> {
 function nestByPath(name: string, pairs: readonly (readonly [string, GoValue])[]): Map<string, GoValue> {
 	const root = new Map<string, GoValue>();
 	for (const [path, value] of pairs) {
-		const parts = path.split("/").filter((part) => part !== "");
+		const parts = path.match(/[^/]+/g) ?? [];
 		const last = parts.pop();
 		if (last === undefined) continue;
 
 		let level = root;
 		for (const part of parts) {
-			const next = level.get(part) ?? new Map<string, GoValue>();
+			const existing = level.get(part);
+			const next = existing ?? new Map<string, GoValue>();
 			if (!(next instanceof Map)) {
 				throw new Error(`${name}: not a map: "${path}": "${part}" already has value ${quote(next)}`);
 			}
-			level.set(part, next);
+			if (next !== existing) level.set(part, next);
 			level = next;
 		}
 		level.set(last, value);

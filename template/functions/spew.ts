@@ -44,38 +44,37 @@ function dumpAll(values: readonly GoValue[]): string {
 	return values.map((value) => `${dump(value, "")}\n`).join("");
 }
 
+/** Returns a value with its type. `indent` is the indentation of the line on which it starts. */
 function dump(value: GoValue, indent: string): string {
-	if (value === null || value === undefined) return `${indent}(interface {}) <nil>`;
+	if (value === null || value === undefined) return "(interface {}) <nil>";
 
 	const type = typeName(value);
 	const inner = `${indent} `;
 	const text = stringValue(value);
-	if (text !== undefined) return `${indent}(${type}) (len=${byteLength(text)}) ${JSON.stringify(text)}`;
+	if (text !== undefined) return `(${type}) (len=${byteLength(text)}) ${JSON.stringify(text)}`;
 
 	const elements = sliceElements(value);
 	if (elements !== undefined) {
 		const size = elements.length;
-		const lines = elements.map((element) => dump(element, inner));
-		return `${indent}(${type}) (len=${size} cap=${size}) ${encloseInBraces(lines, indent)}`;
+		const lines = elements.map((element) => inner + dump(element, inner));
+		return `(${type}) (len=${size} cap=${size}) ${encloseInBraces(lines, indent)}`;
 	}
 
 	const entries = sortedMapEntries(value);
 	if (entries !== undefined) {
-		const lines = entries.map(([key, item]) => `${dump(key, inner)}: ${dump(item, inner).trimStart()}`);
-		return `${indent}(${type}) (len=${entries.length}) ${encloseInBraces(lines, indent)}`;
+		const lines = entries.map(([key, item]) => `${inner}${dump(key, inner)}: ${dump(item, inner)}`);
+		return `(${type}) (len=${entries.length}) ${encloseInBraces(lines, indent)}`;
 	}
 
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
-		if (kindOf(value) === "pointer" && (value as Typed).raw === undefined) return `${indent}(${type})(<nil>)`;
-		const lines = [...struct.fields.keys()].map(
-			(name) => `${inner}${name}: ${dump(fieldValue(value, name), inner).trimStart()}`,
-		);
-		return `${indent}(${type}) ${encloseInBraces(lines, indent)}`;
+		if (kindOf(value) === "pointer" && (value as Typed).raw === undefined) return `(${type})(<nil>)`;
+		const lines = [...struct.fields.keys()].map((name) => `${inner}${name}: ${dump(fieldValue(value, name), inner)}`);
+		return `(${type}) ${encloseInBraces(lines, indent)}`;
 	}
 
 	const number = numberValue(value);
-	return `${indent}(${type}) ${number ?? String(value instanceof Typed ? value.raw : value)}`;
+	return `(${type}) ${number ?? String(value instanceof Typed ? value.raw : value)}`;
 }
 
 function encloseInBraces(lines: readonly string[], indent: string): string {

@@ -11,7 +11,7 @@ export const tomlFunctions: FunctionFamily = {
 		if (members === undefined && isTableList(value)) {
 			throw new Error("toTOML: toml: top-level values must be Go maps or structs");
 		}
-		return (members === undefined ? formatInline(value) : formatTable(members, [], 0)).trim();
+		return (members === undefined ? formatInline(value) : formatTable(members, "", 0)).trim();
 	}),
 };
 
@@ -19,30 +19,27 @@ type Members = readonly (readonly [string, GoValue])[];
 
 /**
  * Writes a table: first the plain keys, then the tables inside it. Each level is indented by two spaces, and nil values
- * are left out.
+ * are left out. `prefix` begins the names of the inner tables.
  */
-function formatTable(members: Members, path: readonly string[], level: number): string {
+function formatTable(members: Members, prefix: string, level: number): string {
 	const indent = "  ".repeat(level);
-	const plain = members.filter(([, value]) => !isTable(value) && !isTableList(value));
-	let text = plain.map(([key, value]) => `${indent}${formatKey(key)} = ${formatInline(value)}\n`).join("");
+	let [plainText, tablesText] = ["", ""];
 
 	for (const [key, value] of members) {
-		const name = [...path, formatKey(key)];
-		// An empty line precedes tables at the top level and each table in a list.
-		if (isTable(value)) {
-			const emptyLine = level === 0 ? "\n" : "";
-			const body = formatTable(tableMembers(value) ?? [], name, level + 1);
-			text += `${emptyLine}${indent}[${name.join(".")}]\n${body}`;
+		const isSingle = isTable(value);
+		if (!isSingle && !isTableList(value)) {
+			plainText += `${indent}${formatKey(key)} = ${formatInline(value)}\n`;
+			continue;
 		}
 
-		const listedTables = isTableList(value) ? (sliceElements(value) ?? []) : [];
-		for (const item of listedTables) {
-			const body = formatTable(tableMembers(item) ?? [], name, level + 1);
-			text += `\n${indent}[[${name.join(".")}]]\n${body}`;
-		}
+		// An empty line precedes tables at the top level and each table in a list.
+		const name = prefix + formatKey(key);
+		const header = isSingle ? `${level === 0 ? "\n" : ""}${indent}[${name}]\n` : `\n${indent}[[${name}]]\n`;
+		for (const table of sliceElements(value) ?? [value])
+			tablesText += header + formatTable(tableMembers(table) ?? [], `${name}.`, level + 1);
 	}
 
-	return text;
+	return plainText + tablesText;
 }
 
 /** Returns the non-nil members of a struct or map, which TOML writes as a table; undefined for any other value. */

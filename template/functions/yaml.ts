@@ -52,8 +52,10 @@ function yamlToGoValue(value: YamlValue): GoValue {
 	if (Array.isArray(value)) return value.map(yamlToGoValue);
 	if (!(value instanceof Map)) return value as string | boolean | null;
 
-	const entries = [...(value as ReadonlyMap<YamlValue, YamlValue>)];
-	return goMap(anyType, anyType, new Map(entries.map(([key, item]) => [yamlToGoValue(key), yamlToGoValue(item)])));
+	const map = new Map<GoValue, GoValue>();
+	for (const [key, item] of value as ReadonlyMap<YamlValue, YamlValue>)
+		map.set(yamlToGoValue(key), yamlToGoValue(item));
+	return goMap(anyType, anyType, map);
 }
 
 function toYamlOutput(value: GoValue): YamlOutput {

@@ -115,29 +115,30 @@ export function blockHelpers(budget: LoopBudget): Record<string, HelperDelegate>
 }
 
 function renderEach(value: unknown, context: unknown, options: Options, budget: LoopBudget): string {
-	const items = listItems(value);
-	if (items.length === 0) return options.inverse(context);
+	const keys = listKeys(value);
+	if (keys.length === 0) return options.inverse(context);
 
-	budget.iterationsLeft -= items.length;
+	budget.iterationsLeft -= keys.length;
 	if (budget.iterationsLeft < 0)
 		throw new Error(`the template's loops run for more than ${iterationsMax} iterations in total`);
 
 	// All iterations reuse one object for the `@` variables (`@key`, `@index` and so on), as Handlebars' own `each` does.
 	const data = Object.assign(Object.create(null) as object, options.data, { _parent: options.data });
 	let text = "";
-	for (const [index, [key, item]] of items.entries()) {
-		Object.assign(data, { key, index, first: index === 0, last: index === items.length - 1 });
+	keys.forEach((key, index) => {
+		const item = (value as Readonly<Record<string, unknown>>)[key];
+		data.key = key;
+		data.index = index;
+		data.first = index === 0;
+		data.last = index === keys.length - 1;
 		text += options.fn(item, { data, blockParams: [item, key] });
-	}
+	});
 	return text;
 }
 
-type Item = readonly [key: string | number, value: unknown];
-
-function listItems(value: unknown): readonly Item[] {
-	if (Array.isArray(value)) return value.map((item, index) => [index, item]);
-	if (!isObject(value)) return [];
-	return keysInOrder(value).map((key) => [key, (value as Readonly<Record<string, unknown>>)[key]]);
+function listKeys(value: unknown): readonly (string | number)[] {
+	if (Array.isArray(value)) return value.map((_, index) => index);
+	return isObject(value) ? keysInOrder(value) : [];
 }
 
 /**
