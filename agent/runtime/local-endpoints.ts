@@ -83,9 +83,12 @@ function createEndpoints(
 		event: () => endpoints.event,
 	});
 	opened.push(protection.close);
+	const closing = new AbortController();
+	opened.push(() => closing.abort());
 
 	const endpoints: Endpoints = createServerEndpoints({
 		...engine,
+		closed: closing.signal,
 		protection,
 		quota: core.capacity.quota,
 		clock: commonClock,

@@ -67,6 +67,8 @@ interface ServerEndpointsOptions {
 	readonly peerAddresses: () => readonly string[];
 	/** Absent on a standalone server, which is always the leader. */
 	readonly leadership?: Leadership;
+	/** Aborted when the server closes. */
+	readonly closed?: AbortSignal;
 	/** The agent that user event filters are matched against. Defaults to an agent with no name and no services. */
 	readonly eventAudience?: EventAudience;
 	/** Sends a user event that was fired here to the other agents; absent without gossip. */
@@ -180,6 +182,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			logger,
 			isClockCompared: options.isClockCompared ?? (() => true),
 			leadership: options.leadership,
+			closed: options.closed,
 		});
 		return acl;
 	};

@@ -34,6 +34,7 @@ function connect(abilities: object) {
 	});
 }
 
+// The stand-in for `docker` is a shell script, which Windows cannot start.
 it.skipIf(process.platform === "win32")("accepts a host of 0.9.0, and refuses one of 0.8.0", async () => {
 	expect(await connect({ hasStatus: true, hasCoverage: true })).toMatchObject([{ node: "m1" }]);
 	await expect(connect({ hasStatus: true })).rejects.toThrow("older than 0.9.0");

@@ -33,6 +33,17 @@ describe("the first leader", () => {
 			expect(findInitial() === undefined).toBe(isOnce);
 		},
 	);
+
+	it("leaves no timer once the server has closed", async () => {
+		const closing = new AbortController();
+		const { clock } = await startAclServer({}, {}, { closed: closing.signal });
+		await clock.advanceAsync(2_000);
+		expect(clock.pendingCount).toBe(1);
+
+		closing.abort();
+		await clock.advanceAsync(2_000);
+		expect(clock.pendingCount).toBe(0);
+	});
 });
 
 describe("bootstrap", () => {

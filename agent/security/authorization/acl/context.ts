@@ -64,6 +64,8 @@ export interface AclContext {
 	 * are not deleted.
 	 */
 	readonly isClockCompared: () => boolean;
+	/** Aborted when the server closes. A standalone server never loses leadership, so nothing else ends its duties. */
+	readonly closed?: AbortSignal | undefined;
 	readonly random: Random;
 	readonly logger: Logger;
 	/** Returns the current tables. This is a function because restoring a snapshot replaces them. */

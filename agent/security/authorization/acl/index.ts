@@ -39,6 +39,7 @@ export function aclEndpoints(
 		readonly clock: Clock;
 		readonly activity?: Activity | undefined;
 		readonly isClockCompared: () => boolean;
+		readonly closed?: AbortSignal | undefined;
 		readonly random: Random;
 		readonly logger: Logger;
 		readonly leadership: Leadership | undefined;

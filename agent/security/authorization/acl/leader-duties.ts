@@ -45,7 +45,7 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 	}
 
 	async function run(loopTerm: number, needsBuiltins: boolean): Promise<void> {
-		if (loopTerm !== term || !isLeader()) return;
+		if (loopTerm !== term || !isLeader() || context.closed?.aborted === true) return;
 
 		let hasFailed = false;
 		try {
