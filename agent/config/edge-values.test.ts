@@ -192,3 +192,23 @@ describe("disco validate", () => {
 		expect(() => validate(Buffer.alloc(100))).toThrow(/a\.hcl: .*zero bytes/);
 	});
 });
+
+const auditSink = (settings: string) => `audit { enabled = true, sink "a" { ${settings} } }`;
+
+it.each([
+	["audit { enabled = true }", "one sink"],
+	[auditSink(""), "path is missing"],
+	[auditSink('path = "a", delivery_guarantee = "enforced"'), "is unknown"],
+	[auditSink('path = "a", rotate_bytes = -1'), "is negative"],
+	[auditSink('path = "a", mode = "4600"'), "setuid"],
+	["auto_encrypt { tls = true }", "only on clients"],
+	['bind_addr = "unix:///a"', "Unix sockets"],
+	['primary_datacenter = "a.b"', "only letters"],
+	[`node_meta { a = "${"x".repeat(513)}" }`, "longer than 512"],
+	[`node_meta { ${"x".repeat(129)} = "a" }`, "longer than 128"],
+	['node_meta { consul-version = "1" }', "reserved"],
+	['ui_config { content_path = "/a<b/" }', "content_path"],
+	["log_rotate_bytes = -1", "is negative"],
+])("the setting %# is refused", (hcl, reason) => {
+	expect(() => load(`log_file = "a.log"\n${hcl}`)).toThrow(reason);
+});

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import type { ServerMember } from "../gossip/pool/server-member.ts";
@@ -158,4 +158,21 @@ describe("whom a cluster takes in", () => {
 		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(false);
 	});
+});
+
+it.each([
+	["a server with its log in etcd", { engine: "etcd" }, false],
+	["a removed server", {}, true],
+] as const)("%s is refused, and the log says so", async (_, fields, isRemoved) => {
+	const logger = { error: vi.fn(), debug() {} };
+	const emptyLog = { fetchPeers: async () => [], fetchProgress: async () => ({ term: 0, appliedIndex: 0 }) };
+	const admission = createAdmission({
+		...emptyLog,
+		isRemoved: () => isRemoved,
+		clock: new FakeClock(),
+		logger,
+	} as never);
+	await admission.checkCandidates([member("3", fields)]);
+	expect(admission.mayJoin(member("3", fields))).toBe(false);
+	expect(logger.error).toHaveBeenCalledOnce();
 });

@@ -88,3 +88,11 @@ it("leaves the beginning to one of several servers with the option", async () =>
 	await clock.advanceAsync(5_000);
 	expect([seen.begun, lines.length]).toEqual([0, 1]);
 });
+
+it("a server that already has a log begins no other", async () => {
+	const { joinTried, clock, seen } = setUp([], {});
+	seen.begun = 1;
+	joinTried();
+	await clock.advanceAsync(5_000);
+	expect(seen.begun).toBe(1);
+});

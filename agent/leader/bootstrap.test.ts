@@ -115,3 +115,22 @@ describe("bootstrap_expect", () => {
 		expect(begun).toHaveLength(1);
 	});
 });
+
+it("a server that is no voter does not begin the cluster", async () => {
+	const { begun, run } = await world([member("1", { voter: false }), member("2"), member("3"), member("4")]);
+	await run();
+	expect(begun).toEqual([]);
+});
+
+it("a server that gets a log while it asks the others does not begin another", async () => {
+	let release = (_: string[]) => {};
+	const reply = new Promise<string[]>((resolve) => {
+		release = resolve;
+	});
+	const { begun, run } = await world([member("1"), member("2"), member("3")], () => reply);
+	await run();
+	begun.push({ servers: [] });
+	release([]);
+	await run();
+	expect(begun).toHaveLength(1);
+});

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { Clock } from "../../lib/env/index.ts";
 import { FakeClock, FakeDisk, fakeRandom } from "../../lib/env/testing/index.ts";
 import { RaftLog } from "../raft/index.ts";
@@ -65,4 +65,15 @@ it("removes a server whose addition is not committed yet", async () => {
 	await Promise.all([changes, clock.advanceAsync(1_000)]);
 	expect(log.cluster().configuration.servers.map(({ id }) => id)).toEqual(["a"]);
 	await log.close();
+});
+
+it("the last voter cannot be removed", async () => {
+	const servers = [
+		{ id: "a", address: "a:1", voter: true },
+		{ id: "b", address: "b:1", voter: false },
+	];
+	const log = { cluster: () => ({ configuration: { servers }, followers: [] }), changeConfiguration: vi.fn() };
+	const pool = createRaftServerPool({ log, members: () => new Map(), clock: new FakeClock() } as never);
+	await expect(pool.remove("a")).rejects.toHaveProperty("code");
+	expect(log.changeConfiguration).not.toHaveBeenCalled();
 });

@@ -1,7 +1,10 @@
+import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
 import { FakeDisk, fakeRandom } from "../../lib/env/testing/index.ts";
 import type { Configuration, Entry } from "./core/index.ts";
 import { RaftStore, type SnapshotHead } from "./raft-store.ts";
+import { recoverPeers } from "./recover-peers.ts";
+import { receiveState } from "./state-stream.ts";
 import { readStoredServers } from "./stored-servers.ts";
 
 const dir = "raft";
@@ -98,4 +101,24 @@ it("the log tells the servers, wherever they are written", async () => {
 	expect(await readStoredServers({ ...options, disk: await stored(three) })).toEqual(three.servers);
 	expect(await readStoredServers({ ...options, disk: await stored(alone, true) })).toEqual(alone.servers);
 	expect(await readStoredServers({ ...options, disk: new FakeDisk() })).toEqual([]);
+});
+
+it("a snapshot under another snapshot's name is not used", async () => {
+	const disk = await stored(alone, true);
+	const name = (await disk.list(dir)).find((each) => each.includes("snap")) ?? "";
+	await disk.rename(`${dir}/${name}`, `${dir}/${name.replace("6", "9")}`);
+	await expect(open(disk)).rejects.toThrow("differs from the index in the file name");
+});
+
+it.each([
+	["{}", "not a list"],
+	['[{"id": "a", "address": "a:1"}]', "no log to recover"],
+])("peers.json with %s does not recover an empty server", async (text, reason) => {
+	const options = { dir, disk: { read: async () => Buffer.from(text) } } as never;
+	const opened = { restored: { entries: [] } } as never;
+	await expect(recoverPeers(options, opened, async () => opened)).rejects.toThrow(reason);
+});
+
+it("a leader's snapshot that ends early does not become an empty state", async () => {
+	await expect(receiveState(Readable.from([new Uint8Array(7)]))).rejects.toThrow("truncated");
 });

@@ -1,3 +1,4 @@
+import { crc32 } from "../../lib/checksum/index.ts";
 import { expect, test } from "vitest";
 import { encodeBatch, encodeSegmentHeader } from "./segment-format.ts";
 import { scanSegment } from "./segment-scan.ts";
@@ -16,4 +17,14 @@ test("a segment that contradicts itself or its name does not count as a shorter 
 	expect(() => scan(segment(1, 2).fill(0, 0, 4))).toThrow("header is damaged");
 	expect(() => scan(segment(1, 2), 6)).toThrow("its name says 6");
 	expect(() => scan(segment(2, 1))).toThrow("previous entry has term 2");
+});
+
+test("a header with a wrong checksum or a newer format is refused, and a torn one is an empty log", () => {
+	expect(() => scan(segment(1).fill(9, 20, 21))).toThrow("header is damaged");
+	expect(scan(segment(1).subarray(0, 10)).entries).toEqual([]);
+
+	const newer = segment(1);
+	newer.writeUInt32BE(200, 8);
+	newer.writeUInt32BE(crc32(newer.subarray(0, 24)), 24);
+	expect(() => scan(newer)).toThrow("200");
 });

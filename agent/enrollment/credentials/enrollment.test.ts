@@ -37,3 +37,13 @@ it("rejects certificates signed by a revoked CA, even through another datacenter
 	const why = "its CA was revoked after being compromised";
 	expect(all.map(refusalOf)).toEqual([why, why, undefined]);
 });
+
+it.each([
+	["spiffe://c.consul/ns/default/dc/dc1/svc/web", "certificate of a service"],
+	["urn:uuid:00000000-0000-4000-8000-000000000001", "agent was removed"],
+])("rejects a certificate for %s", (uri, reason) => {
+	const store = { enrollment: { admission: () => ({ isRemoved: true }), get: () => ({}) } };
+	expect(createRevocationCheck(store as never)({ subjectAltName: `URI:${uri}`, issuer: "" } as never)).toContain(
+		reason,
+	);
+});

@@ -33,3 +33,10 @@ describe.each([
 		await expect(open(await damaged(), "")).rejects.toThrow(`${path} is empty`);
 	});
 });
+
+it.each(["[]", "{}", "[1]"])("a keyring file with %s is refused", async (text) => {
+	const disk = new FakeDisk();
+	await open(disk, key);
+	disk.edit(path, () => Buffer.from(text));
+	await expect(open(disk, key)).rejects.toThrow("has no keys");
+});

@@ -145,3 +145,18 @@ it("mutated vectors are read or refused, and nothing else happens", () => {
 	expect(read).toBeGreaterThan(runs / 20);
 	expect(read).toBeLessThan(runs);
 }, 600_000);
+
+it("a stream with another key is refused, and one in pieces is read once it is complete", () => {
+	const encrypted = { ...framing, label: "pool", keyring: new Keyring(key) };
+	const bytes = encodeStream({ kind: "user", message: Uint8Array.of(1) }, encrypted);
+	const stranger = new StreamReader({ ...encrypted, keyring: new Keyring(new Uint8Array(16)) });
+	expect(() => stranger.push(bytes)).toThrow("the stream");
+
+	const reader = new StreamReader(encrypted);
+	const messages = [...bytes].map((byte) => reader.push(Uint8Array.of(byte)));
+	expect(messages.findIndex((each) => each !== undefined)).toBe(bytes.length - 1);
+});
+
+it("a stream has a limited size", () => {
+	expect(() => new StreamReader(framing).push(new Uint8Array(21 * 1024 ** 2))).toThrow("the stream exceeds");
+});

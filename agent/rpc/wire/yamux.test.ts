@@ -198,3 +198,19 @@ it("merges frames of one byte that wait for a reader", async () => {
 	const pieces = [accepted[0]?.take(), accepted[0]?.take()].filter((piece) => piece !== undefined);
 	expect(toHex(Buffer.concat(pieces))).toBe(toHex(content));
 });
+
+const opening = (stream: number) => encodeFrame({ type: "window", flags: 1, stream, length: 0 });
+const dataHeader = (length: number) => encodeFrame({ type: "data", flags: 0, stream: 1, length });
+
+it.each([
+	["announces a frame that is larger than a window", [dataHeader(windowBytes + 1)]],
+	["exceeds its window", [dataHeader(windowBytes), new Uint8Array(windowBytes), dataHeader(1), Uint8Array.of(1)]],
+	["opens a stream twice", [opening(1)]],
+	["opens a stream with one of our IDs", [opening(2)]],
+])("a peer that %s loses its session", async (_, frames) => {
+	const { clock, near, far } = await pair();
+	const session = new YamuxSession({ connection: far, clock, side: "server", onStream: () => {} });
+	for (const frame of [opening(1), ...frames]) void near.write(frame);
+	await clock.advanceAsync(10);
+	expect(() => session.open()).toThrow(expect.objectContaining({ code: "YAMUX_INVALID" }));
+});

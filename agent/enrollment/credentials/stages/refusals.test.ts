@@ -68,3 +68,15 @@ test("an identity that cannot be read does not count as none, which would start 
 	expect(() => readIdentity(scratchDir({ "cluster/identity.json/file": "" }).path())).toThrow("cannot be read");
 	expect(() => parseIdentity("file", '{"format": 2}')).toThrow("newer version");
 });
+
+test.each([
+	["a client", undefined, "not a server"],
+	[
+		"a cluster with a CA",
+		{ engine: { leadership: {}, store: { enrollment: { get: () => ({ value: {} }) } } } },
+		"already has a CA",
+	],
+])("%s is not secured", async (_, server, reason) => {
+	const parts = { active: { current: () => ({ config: { dataDir: "/data" } }) }, server } as never;
+	await expect(secureCluster({} as never, parts)).rejects.toThrow(reason);
+});

@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
-import { write } from "../../../datacenter/testing/test-server.ts";
+import { settle } from "../../../../lib/env/testing/index.ts";
+import { read, write } from "../../../datacenter/testing/test-server.ts";
 import { validateIdentities } from "./grants.ts";
 import { extractMappedClaims } from "./login/claims.ts";
 import { parseJwt, requireValidClaims } from "./login/jwt.ts";
-import { policy, role, startAclServer, token } from "./testing/acl-server.ts";
+import { createRemoteDnsToken, remoteTokenMapper } from "./remote-dns-token.ts";
+import { policy, role, startAclServer, token, unknownId } from "./testing/acl-server.ts";
 
 test.each([
 	["disco/env", "", "must be a prefix"],
@@ -58,4 +60,54 @@ test("a login's token has a limited size, and its mapped claims must be text", (
 	expect(() => extractMappedClaims({ a: [{}] }, { claimMappings: none, listClaimMappings: mapped })).toThrow(
 		"as string",
 	);
+});
+
+test("a node identity needs a name", () => {
+	const identities = token({ nodeIdentities: [{ node: "", datacenter: "dc1" }] });
+	expect(() => validateIdentities(identities, "token", false)).toThrow("missing the node name");
+});
+
+test("only an ID names a token to change or delete, and logging out needs a known token", async () => {
+	const { acl } = await startAclServer();
+	await expect(acl.setToken(token({ accessorId: "anonymous" }), false, write)).rejects.toThrow("not a valid UUID");
+	await expect(acl.deleteToken("anonymous", write)).rejects.toThrow("invalid UUID");
+	await expect(acl.logout({ ...write, token: unknownId })).rejects.toMatchObject({ code: "ACL_NOT_FOUND" });
+});
+
+test("a change that races with a token's deletion fails, and does not bring the token back", async () => {
+	const { acl } = await startAclServer();
+	const { accessorId } = await acl.setToken(token(), true, write);
+	const deleted = acl.deleteToken(accessorId, write);
+	await expect(acl.setToken(token({ accessorId }), false, write)).rejects.toThrow("Cannot find token");
+	await deleted;
+	expect((await acl.token(accessorId, read)).value).toBeUndefined();
+});
+
+test("a server whose clock has not been compared deletes no expired token", async () => {
+	let isCompared = false;
+	const { acl, clock, store } = await startAclServer({}, {}, { isClockCompared: () => isCompared });
+	const { accessorId } = await acl.setToken(token({ expiresAfterMs: 60_000 }), true, write);
+	await clock.advanceAsync(70_000);
+	expect(store.acl.tokens.get(accessorId).value).toBeDefined();
+
+	isCompared = true;
+	await clock.advanceAsync(2_000);
+	await settle();
+	expect(store.acl.tokens.get(accessorId).value).toBeUndefined();
+});
+
+test("only a local token for DNS is replaced by the token for other datacenters", async () => {
+	const { acl, store } = await startAclServer();
+	await createRemoteDnsToken(acl);
+	await createRemoteDnsToken(acl);
+	const templatedPolicies = [{ template: "builtin/dns", name: "", datacenters: [] }];
+	const isReplaced = async (fields: Parameters<typeof token>[0]) => {
+		const { secretId } = await acl.setToken(token(fields), true, write);
+		return remoteTokenMapper(() => store.acl)(secretId) !== secretId;
+	};
+
+	expect(await isReplaced({ local: true, templatedPolicies })).toBe(true);
+	expect(await isReplaced({ local: false, templatedPolicies })).toBe(false);
+	expect(await isReplaced({ local: true })).toBe(false);
+	expect(remoteTokenMapper(() => store.acl)(unknownId)).toBe(unknownId);
 });

@@ -1,12 +1,16 @@
 import { constants, createSign, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
+import { FakeClock } from "../../../../../lib/env/testing/index.ts";
 import { read, write } from "../../../../datacenter/testing/test-server.ts";
 import type { AclAuthMethodContent, AclBindingRuleContent } from "../../../../state/index.ts";
 import type { AclSettings } from "../index.ts";
-import { initialManagement, policy, role, startAclServer } from "../testing/acl-server.ts";
+import { initialManagement, policy, role, startAclServer, unknownId } from "../testing/acl-server.ts";
 import type { Claims } from "./claims.ts";
+import { parseJwt } from "./jwt.ts";
+import { createKeySource } from "./key-source.ts";
 
 // The expected error messages were recorded from Consul 1.14.4 over HTTP.
 
@@ -346,4 +350,44 @@ describe("binding rules", () => {
 		await acl.deleteBindingRule(id, write);
 		expect((await acl.bindingRule(id, read)).value).toBeUndefined();
 	});
+});
+
+it.each([
+	[{ name: "a b" }, {}, "invalid Name"],
+	[{ maxTokenTtlMs: 25 * 3_600_000 }, {}, "cannot be more than"],
+	[{}, { JWKSCACert: "x" }, "unless 'JWKSURL' is set"],
+	[{}, { OIDCDiscoveryCACert: "x" }, "unless 'OIDCDiscoveryURL' is set"],
+	[{}, { BoundIssuer: ["iss"] }, "expected type 'string'"],
+	[{}, { BoundAudiences: [1] }, "expected a list"],
+	[{}, { ClaimMappings: { sub: 1 } }, "ClaimMappings"],
+	[{}, { ExpirationLeeway: "soon" }, "not a duration"],
+])("an auth method with %j and the configuration %j is refused", async (fields, config, reason) => {
+	const { acl } = await startAclServer();
+	await expect(acl.setAuthMethod(method(fields, config), write)).rejects.toThrow(reason);
+});
+
+it("a login's token cannot be cloned, and a binding rule cannot be created under a chosen ID", async () => {
+	const { acl, login } = await startLogins();
+	await expect(acl.cloneToken((await login({})).accessorId, "", write)).rejects.toThrow("Cannot clone");
+	await expect(acl.setBindingRule(rule({ id: "x" }), write)).rejects.toThrow("invalid UUID");
+	await expect(acl.setBindingRule(rule({ id: unknownId }), write)).rejects.toThrow("cannot find binding rule");
+});
+
+it("a provider's keys count only if it names itself as the issuer, and offers them for signatures", async () => {
+	let document = {};
+	const provider = createServer((_, response) => response.end(JSON.stringify(document)));
+	await once(provider.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => provider.close().closeAllConnections());
+	const url = `http://127.0.0.1:${(provider.address() as AddressInfo).port}`;
+	const key = publicKey.export({ format: "jwk" });
+	const verifyWith = (fields: object) => {
+		document = { issuer: url, jwks_uri: url, keys: [key], ...fields };
+		const source = createKeySource({ kind: "discovery", url, caCertificate: "" }, new FakeClock());
+		return source.verifySignature(parseJwt(jwt({})));
+	};
+
+	expect(await verifyWith({})).toBe(true);
+	expect(await verifyWith({ keys: [{ ...key, use: "enc" }] })).toBe(false);
+	await expect(verifyWith({ issuer: `${url}/other` })).rejects.toMatchObject({ code: "KEYS_INVALID" });
+	await expect(verifyWith({ keys: {} })).rejects.toMatchObject({ code: "KEYS_INVALID" });
 });

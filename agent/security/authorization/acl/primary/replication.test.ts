@@ -171,3 +171,8 @@ describe("a datacenter that is not the primary one", () => {
 		expect(await names(acl)).toEqual(await names(first.acl));
 	});
 });
+
+it("only the primary datacenter may have an auth method that creates global tokens", async () => {
+	const { acl } = await startDatacenters();
+	await expect(acl.setAuthMethod({ tokenLocality: "global" } as never, write)).rejects.toThrow("primary datacenter");
+});
