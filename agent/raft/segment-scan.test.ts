@@ -1,5 +1,5 @@
-import { crc32 } from "../../lib/checksum/index.ts";
 import { expect, test } from "vitest";
+import { crc32 } from "../../lib/checksum/index.ts";
 import { encodeBatch, encodeSegmentHeader } from "./segment-format.ts";
 import { scanSegment } from "./segment-scan.ts";
 

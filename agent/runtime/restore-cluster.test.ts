@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
-import { routeKeys } from "../../lib/routes/index.ts";
+import { routeKeys } from "../../protocol/routes/index.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
 import { decodeSnapshotRecords } from "../fsm/snapshot-encoding.ts";
 import { RaftStore } from "../raft/raft-store.ts";

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { readAssignments } from "../options/sets.ts";
 import { checkClaim } from "./claim-problem.ts";
 import type { RouteInstance } from "./instance.ts";
 import { type Claim, parseClaims } from "./labels.ts";
@@ -91,4 +92,16 @@ test.each<[Record<string, string>, string, string]>([
 	const seen = options.forwardAuth?.map(({ without }) => (without ? `without ${without}` : "whole path"));
 	expect(problem ?? seen).toContain(wanted);
 	expect(seen).toHaveLength(1);
+});
+
+test("a port that the balancer was not given stays closed", () => {
+	expect(claimOf({ route: "tcp://:5432" }, {}).problem).toBeUndefined();
+	expect(claimOf({ route: "tcp://:22" }, {}).problem).toContain("-tcp-ports");
+});
+
+test("sets have a limited size and number", () => {
+	expect(() => readAssignments(Array.from({ length: 101 }, () => "a=b"))).toThrow("more than 100");
+	expect(() => readAssignments([`a=${"b".repeat(4_000)}`])).toThrow("longer than");
+	const chain = Object.fromEntries(Array.from({ length: 200 }, (_, at) => [`s${at}`, `use=s${at + 1}`]));
+	expect(claimOf({ route_use: "s0" }, chain).problem).toContain("at most");
 });

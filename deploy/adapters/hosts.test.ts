@@ -10,7 +10,7 @@ import { connectHosts } from "./hosts.ts";
 /** Stands in for `docker system dial-stdio` with an engine that has no containers. */
 const docker = "#!/bin/sh\nread -r _\nprintf 'HTTP/1.1 200 OK\\r\\nContent-Length: 2\\r\\n\\r\\n[]'\ncat >/dev/null\n";
 
-function connect(abilities: object) {
+function connect(abilities: object, hostCount = 1) {
 	const directory = mkdtempSync(join(tmpdir(), "disco-hosts-"));
 	writeFileSync(join(directory, "docker"), docker, { mode: 0o755 });
 
@@ -24,18 +24,29 @@ function connect(abilities: object) {
 	const separateAgent = { identify: async () => identity, close() {} } as unknown as DeployAgent;
 	const context = { clock: nodeClock, signal: new AbortController().signal } as Context;
 	const env = { PATH: `${directory}:${process.env["PATH"]}` };
-	return connectHosts([`unix://${directory}/docker.sock`], {
-		project: "shop",
-		composeOptions: [],
-		env,
-		context,
-		separateAgent,
-		opened,
-	});
+	return connectHosts(
+		Array.from({ length: hostCount }, () => `unix://${directory}/docker.sock`),
+		{
+			project: "shop",
+			composeOptions: [],
+			env,
+			context,
+			separateAgent,
+			opened,
+		},
+	);
 }
 
 // The stand-in for `docker` is a shell script, which Windows cannot start.
-it.skipIf(process.platform === "win32")("accepts a host of 0.9.0, and refuses one of 0.8.0", async () => {
+const withShell = it.skipIf(process.platform === "win32");
+
+withShell("accepts a host of 0.9.0, and refuses one of 0.8.0", async () => {
 	expect(await connect({ hasStatus: true, hasCoverage: true })).toMatchObject([{ node: "m1" }]);
 	await expect(connect({ hasStatus: true })).rejects.toThrow("older than 0.9.0");
+});
+
+withShell("refuses a host of another cluster, and the same host twice", async () => {
+	const current = { hasStatus: true, hasCoverage: true };
+	await expect(connect({ ...current, clusterIds: ["2"] })).rejects.toThrow("different clusters");
+	await expect(connect(current, 2)).rejects.toThrow("the same machine");
 });

@@ -58,3 +58,7 @@ test("a directory may contain other files, but must contain a certificate", () =
 	writeFileSync(join(cas, "ca.crt"), cert);
 	expect(tlsOptions({ caFolder: cas }).ca).toHaveLength(1);
 });
+
+test("a CA setting without a certificate is refused", () => {
+	expect(() => tlsOptions({ caText: "ca.pem" })).toThrow("has no certificate");
+});

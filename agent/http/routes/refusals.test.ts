@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import { openToAll } from "../../endpoints/index.ts";
+import { startCluster } from "../../enrollment/server/testing/secure-cluster.ts";
 import { startAclServer, unknownId } from "../../security/authorization/acl/testing/acl-server.ts";
-import { startCluster } from "../../security/enrollment/testing/secure-cluster.ts";
 import { parseFilter } from "../filter/syntax.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
 import { withReservedBytes } from "../wire/read-body.ts";

@@ -263,3 +263,18 @@ test("does not repeat a forward auth address that it rejects", async () => {
 
 	expect(await sets(login("key=kept"))).toMatchObject({ login: { forward_auth: "auth/check?key=kept" } });
 });
+
+test.each([
+	[{ servers: [{ url: "http://ada:secret@10.0.0.1" }] }, "not of the form"],
+	[{ servers: [{ url: "http://a,b" }] }, "no valid host name"],
+	[{ servers: [{ url: "http://10.0.0.1" }, { url: "https://10.0.0.2" }] }, "different schemes"],
+])("the service %j gets no requests", async (loadBalancer, reason) => {
+	const routers = { a: { rule: "Host(`a.example.com`)", service: "a" } };
+	const planned = await plan(JSON.stringify({ http: { routers, services: { a: { loadBalancer } } } }));
+	expect(inspect(planned, { depth: null, maxStringLength: null })).toContain(reason);
+});
+
+test("a minimum of TLS 1.3 is not dropped silently", async () => {
+	const planned = await plan("tls: { options: { default: { minVersion: VersionTLS13 } } }");
+	expect(inspect(planned, { depth: null })).toContain("also accepts TLS 1.2");
+});
