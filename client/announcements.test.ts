@@ -226,14 +226,14 @@ it.each([
 	expect(sent).toBe(times);
 });
 
-it("sends each change once if the agent accepts updates, and otherwise the whole history", async () => {
+it("sends each change once, and the whole history to a restarted agent", async () => {
 	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
 	opened.push(() => vi.useRealTimers());
 
-	let agent: "current" | "restarted" | "older" = "current";
+	let agent: "current" | "restarted" = "current";
 	const sent: number[][] = [];
 	const request = async ({ body }: RequestOptions) => {
-		const headers = { "x-disco-announce": "true", ...(agent !== "older" && { "x-disco-updatable": "true" }) };
+		const headers = { "x-disco-announce": "true" };
 		if (body === undefined) return { status: 200, headers };
 
 		const { Changes = [], Kept } = JSON.parse(String(body)) as Announcement;
@@ -259,10 +259,6 @@ it("sends each change once if the agent accepts updates, and otherwise the whole
 
 	agent = "restarted";
 	expect(await sentAfterChange()).toEqual([[3], [1, 2, 3]]);
-
-	agent = "older";
-	expect(await sentAfterChange()).toEqual([[4], [1, 2, 3, 4]]);
-	expect(await sentAfterChange()).toEqual([[1, 2, 3, 4, 5]]);
 });
 
 it("reads an unchanged state only for renewals, and after a response", async () => {

@@ -50,7 +50,7 @@ export class HeldRenewal {
 			const response = await this.#requester.request({ ...this.#renewal, signal }).catch(() => undefined);
 			if (signal.aborted) return;
 
-			// An older agent responds immediately, and without this header.
+			// Without this header, the response was not held, and repeating the request would be a busy loop.
 			if (response?.status === 200 && response.headers["x-disco-renewable"] === "held") continue;
 
 			const isForgotten = response?.status === 409;

@@ -52,7 +52,7 @@ export function balancerCommand(files: Files, dir: string): readonly string[] {
 	if (!files.exists(token) || !files.exists(key)) {
 		throw new DiscoError(
 			"EDGE_NOT_ADMITTED",
-			"this machine did not receive a token for its balancer; join again with an empty volume and a join token that was created without -no-balancer. The cluster must have been created with disco-edge init, and all its servers must be newer than 0.2.0",
+			"this machine did not receive a token for its balancer; join again with an empty volume and a join token that was created without -no-balancer. The cluster must have been created with disco-edge init",
 		);
 	}
 

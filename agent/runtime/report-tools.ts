@@ -201,7 +201,7 @@ export function reportConsumers(deps: {
 
 	/**
 	 * Sends an update if the leader accepts one, and otherwise the whole report. An update is `incomplete` if the
-	 * leader does not have the previous report, or runs an older release.
+	 * leader does not have the previous report.
 	 */
 	async function report(nowMs: number, withClients: boolean, validMs: number) {
 		const { clientsVersion, toolsVersion } = log;

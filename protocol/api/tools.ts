@@ -181,10 +181,7 @@ export interface Announcement {
 	readonly Clock?: number;
 	/** The agent discards the announcement after this many milliseconds. The range is 1,000 to 30,000 (the default). */
 	readonly ValidMs?: number;
-	/**
-	 * Makes this announcement an update of the previous one, and is that one's `Clock`. It may be sent only after a
-	 * response with `X-Disco-Updatable`.
-	 */
+	/** Makes this announcement an update of the previous one, and is that one's `Clock`. */
 	readonly Updates?: number;
 	/** The parts of the previous announcement that an update leaves out. */
 	readonly Kept?: KeptParts;

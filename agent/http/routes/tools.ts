@@ -136,6 +136,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	// A held renewal needs a connection of its own, which could be the one that a client's limit leaves for its queries.
 	// Across a network or a proxy, that connection may also stay open when the tool dies.
 	const renewable = isLocalCaller(request) && !config.connectionsPerClientMax ? "held" : "true";
+	// The tools of the last release send updates only after the second header.
 	return empty(200, { "X-Disco-Renewable": renewable, "X-Disco-Updatable": "true" });
 }
 

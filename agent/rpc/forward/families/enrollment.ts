@@ -2,7 +2,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { boolean, decodeBody, integer, listOf, objectOf, text } from "../../../../lib/json/index.ts";
 import { clusterStages } from "../../../../protocol/api/index.ts";
 import type { Endpoints, EnrollmentEndpoints, FollowReport, WriteOptions } from "../../../endpoints/index.ts";
-import { decodeBoundJoinRequest, decodeJoinToken } from "../../../enrollment/identity/index.ts";
+import { decodeBoundJoinRequest } from "../../../enrollment/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
@@ -72,17 +72,7 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 	}
 
 	return {
-		async createToken(input, options) {
-			const created = await call("createToken", options, input);
-			// An older leader does not know the kind `datacenter`, and silently creates a client token instead. Report that
-			// as an error.
-			if (input.kind === "datacenter" && decodeJoinToken(created.token).kind !== input.kind)
-				throw new DiscoError(
-					"SERVERS_OUTDATED",
-					"the leader cannot admit datacenters yet; update disco on all servers",
-				);
-			return created;
-		},
+		createToken: (input, options) => call("createToken", options, input),
 		tokens: (options) => call("tokens", options),
 		deleteToken: (id, options) => call("deleteToken", options, id),
 		agents: (options) => call("agents", options),
