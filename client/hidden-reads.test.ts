@@ -10,12 +10,12 @@ const full = { value: [{ Key: "app/a" }], deniesByDefault: true };
 const empty = { value: [], deniesByDefault: true };
 const hidden = { ...empty, filteredByAcls: true };
 
-/** Returns a read that receives these responses in order, from a fake agent whose verdict the test controls. */
+/** Returns a read that receives these responses in order, from a fake agent whose decision the test controls. */
 function scriptRead(hasToken: boolean, ...responses: object[]) {
-	const world = { verdict: true as boolean | Error, nowMs: 0 };
+	const world = { decision: true as boolean | Error, nowMs: 0 };
 	const authorize = async (questions: readonly AclAuthorizationRequest[]) => {
-		if (world.verdict instanceof Error) throw world.verdict;
-		return questions.map((question) => ({ ...question, Allow: world.verdict }));
+		if (world.decision instanceof Error) throw world.decision;
+		return questions.map((question) => ({ ...question, Allow: world.decision }));
 	};
 	const client = { health: {}, catalog: {}, acl: { authorize }, kv: { list: async () => responses.shift() } };
 	const { kv } = refuseHiddenReads(client as unknown as Client, {
@@ -37,9 +37,9 @@ it("does not trust a client agent's cached permissions just after entries have b
 
 it("reads again if the right was granted between the read and the question", async () => {
 	const { world, read } = scriptRead(false, empty, empty, full);
-	world.verdict = false;
+	world.decision = false;
 	await expect(read()).rejects.toMatchObject({ code: "READ_DENIED" });
-	world.verdict = true;
+	world.decision = true;
 	expect(await read()).toEqual(full.value);
 });
 
@@ -54,7 +54,7 @@ it.each([
 	"token %j, answer %j, question fails with %i %j: accepted is %j",
 	async (hasToken, response, status, text, accepted) => {
 		const { world, read } = scriptRead(hasToken, response);
-		world.verdict = new HttpStatusError(status, text, "the agent");
+		world.decision = new HttpStatusError(status, text, "the agent");
 		const [{ status: result }] = await Promise.allSettled([read()]);
 		expect(result).toBe(accepted ? "fulfilled" : "rejected");
 	},

@@ -3,6 +3,8 @@
 
 export { DiscoError } from "../lib/errors.ts";
 export type * from "../protocol/api/index.ts";
+// These types are also named after their endpoint, `/v1/disco/verdict`.
+export type { ClusterStatus as Verdict, StatusOverview as VerdictOverview } from "../protocol/api/index.ts";
 export type {
 	AclAuthMethodRequest,
 	AclBindingRuleRequest,

@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import type { Verdict } from "../protocol/api/index.ts";
+import type { ClusterStatus } from "../protocol/api/index.ts";
 import { read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
@@ -23,7 +23,7 @@ export interface StatusClient {
 	 * Returns the cluster's status report, with the problems that the token may see. Works even without a leader. Consul
 	 * returns 404.
 	 */
-	verdict(options?: VerdictOptions): Promise<Verdict>;
+	verdict(options?: VerdictOptions): Promise<ClusterStatus>;
 }
 
 export function createStatusClient(requester: Requester): StatusClient {
@@ -33,7 +33,7 @@ export function createStatusClient(requester: Requester): StatusClient {
 		async verdict({ limit, routes, compareClock, ...options } = {}) {
 			// The agent compares this timestamp with its own clock to detect skew.
 			const query = { limit, routes, clock: compareClock === true ? Date.now() : undefined };
-			const { value } = await read<Verdict | null>(requester, v1("disco", "verdict"), options, query);
+			const { value } = await read<ClusterStatus | null>(requester, v1("disco", "verdict"), options, query);
 			if (value === null || !Array.isArray(value.Problems))
 				throw new DiscoError("ANSWER_INVALID", `the response from ${requester.address} is not a status report`);
 			return value;

@@ -2,14 +2,14 @@ import { shellWord } from "../lib/text/shell.ts";
 import type { Problem, ProblemCode } from "../protocol/api/problems.ts";
 
 /**
- * A problem as a rule returns it. `buildVerdict` completes it: `Subject` defaults to the cluster, and `Since` to the
+ * A problem as a rule returns it. `buildStatus` completes it: `Subject` defaults to the cluster, and `Since` to the
  * current time.
  */
 export interface Finding extends Omit<Problem, "Subject" | "Since">, Partial<Pick<Problem, "Subject" | "Since">> {}
 
 type FindingDetails = Omit<Finding, "Code" | "Severity" | "Text" | "Advice">;
 
-/** The maximum number of problems per code in a verdict. Additional problems are only counted. */
+/** The maximum number of problems per code in the status. Additional problems are only counted. */
 export const problemsPerCodeMax = 1_000;
 
 /** The codes of problems that say that a machine is lost. */

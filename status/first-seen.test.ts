@@ -5,7 +5,7 @@ import { trackFirstSeen } from "./first-seen.ts";
 
 const problem = (Since: string) => ({ Code: "route-down", Subject: { Kind: "route", Name: "a" }, Since }) as Problem;
 
-it("keeps the beginning of a problem until a whole verdict lacks it, or none has had it for long", () => {
+it("keeps the beginning of a problem until a whole status lacks it, or none has had it for long", () => {
 	const clock = new FakeClock();
 	const dated = trackFirstSeen(clock);
 	const since = (time: string) => dated([problem(time)], true)[0]?.Since;

@@ -3,7 +3,7 @@ import type { Clock } from "../lib/env/index.ts";
 import type { Problem } from "../protocol/api/index.ts";
 
 /**
- * A problem's start time is forgotten if the problem has not appeared in a verdict for this long, because it may have
+ * A problem's start time is forgotten if the problem has not appeared in the status for this long, because it may have
  * ended in the meantime. This is longer than the polling interval of a hidden web UI tab, so that such a tab keeps the
  * start times.
  */
@@ -11,9 +11,9 @@ const forgetAfterMs = 150_000;
 const problemsMax = 20_000;
 
 /**
- * Returns a function that sets each problem's `Since` to the earliest value that it has had in consecutive verdicts.
- * Without this, a problem whose start time is unknown would always appear to be new. `isComplete` means that the list
- * contains all current problems, so any others have ended and are forgotten.
+ * Returns a function that sets each problem's `Since` to the earliest value that it has had in consecutive status
+ * reports. Without this, a problem whose start time is unknown would always appear to be new. `isComplete` means that
+ * the list contains all current problems, so any others have ended and are forgotten.
  */
 export function trackFirstSeen(
 	clock: Clock,

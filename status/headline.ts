@@ -1,4 +1,10 @@
-import { noAgentCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../protocol/api/problems.ts";
+import {
+	type ClusterStatus,
+	noAgentCodes,
+	type Problem,
+	type ProblemCode,
+	unknownCodes,
+} from "../protocol/api/problems.ts";
 import { lostMachineCodes } from "./finding.ts";
 import { selectShownProblems } from "./shown-problems.ts";
 
@@ -65,7 +71,7 @@ export interface Loss {
 
 interface Context {
 	/** Counts, by code, the additional problems that are not listed. */
-	readonly leftOut: Verdict["Counts"];
+	readonly leftOut: ClusterStatus["Counts"];
 	readonly isAllChecked: boolean;
 	readonly loss: Loss | undefined;
 }

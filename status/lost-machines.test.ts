@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { MergedRoute, Tool } from "../protocol/api/index.ts";
 import type { Facts } from "./facts.ts";
 import { routesAfterLoss } from "./lost-machines.ts";
-import { buildVerdict } from "./status.ts";
+import { buildStatus } from "./status.ts";
 import { healthy, member, server, serverMember } from "./testing/facts.ts";
 
 const failed = 4;
@@ -27,7 +27,7 @@ function balancerWithoutLinksTo(...peers: string[]): Partial<Facts> {
 }
 
 function judge(change: Partial<Facts>) {
-	const { Headline, Problems } = buildVerdict({ ...healthy, ...change }, Date.UTC(2026, 0, 1));
+	const { Headline, Problems } = buildStatus({ ...healthy, ...change }, Date.UTC(2026, 0, 1));
 	return [Headline, ...Problems.map(({ Text }) => Text)];
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { buildVerdict } from "./status.ts";
+import { buildStatus } from "./status.ts";
 import { healthy, server, serverMember } from "./testing/facts.ts";
 
 it.each([
@@ -8,5 +8,5 @@ it.each([
 ])("%i of three servers may fail if one has the tags %j", (expected, tags) => {
 	const servers = ["n1", "n2", "n3"].map((name) => server(name));
 	const members = [serverMember("n1", 1), serverMember("n2", 1), serverMember("n3", 1, tags)];
-	expect(buildVerdict({ ...healthy, servers, members }, 0).Overview?.FailureTolerance).toBe(expected);
+	expect(buildStatus({ ...healthy, servers, members }, 0).Overview?.FailureTolerance).toBe(expected);
 });

@@ -1,4 +1,4 @@
-import type { VerdictOverview } from "../protocol/api/problems.ts";
+import type { StatusOverview } from "../protocol/api/problems.ts";
 import { conditionTags } from "../protocol/api/server-condition.ts";
 import type { Facts } from "./facts.ts";
 import { buildBackupOverview } from "./rules/backup-rules.ts";
@@ -12,9 +12,9 @@ const memberStatus = { alive: 1, left: 3, failed: 4 } as const;
  */
 export function buildOverview(
 	facts: Facts,
-	services: VerdictOverview["Healthy"]["Services"],
+	services: StatusOverview["Healthy"]["Services"],
 	nowMs: number,
-): VerdictOverview {
+): StatusOverview {
 	const { servers, members, routes, lostServers } = facts;
 	const namesWithStatus = (status: keyof typeof memberStatus) =>
 		members.filter(({ Status }) => Status === memberStatus[status]).map(({ Name }) => Name);
@@ -69,7 +69,7 @@ function reportsWriteFailure(serverName: string, members: Facts["members"]): boo
 }
 
 /** Returns the overview's `Etcd` field, or no fields if there are no facts about etcd. */
-function buildEtcdOverview({ etcd }: Facts): Pick<VerdictOverview, "Etcd"> {
+function buildEtcdOverview({ etcd }: Facts): Pick<StatusOverview, "Etcd"> {
 	if (!etcd) return {};
 
 	return {

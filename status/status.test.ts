@@ -8,11 +8,11 @@ import {
 	toolProblemCodes,
 } from "../protocol/api/index.ts";
 import type { Facts } from "./facts.ts";
-import { buildVerdict } from "./status.ts";
+import { buildStatus } from "./status.ts";
 import { healthy, server, serverMember } from "./testing/facts.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
-const judged = (change: Partial<Facts>) => buildVerdict({ ...healthy, ...change }, nowMs);
+const judged = (change: Partial<Facts>) => buildStatus({ ...healthy, ...change }, nowMs);
 
 const service = (Name: string, change: Partial<BriefServiceSummary> = {}) =>
 	({

@@ -1,4 +1,4 @@
-import { type Problem, type ProblemCode, unknownCodes, type Verdict } from "../protocol/api/problems.ts";
+import { type ClusterStatus, type Problem, type ProblemCode, unknownCodes } from "../protocol/api/problems.ts";
 import type { Facts, NoFacts } from "./facts.ts";
 import { about, compareProblems, type Finding, failure, problemsPerCodeMax } from "./finding.ts";
 import { buildHeadline, type Loss } from "./headline.ts";
@@ -61,10 +61,10 @@ function withNodeAsSubject(rule: Rule): Rule {
 }
 
 /**
- * Runs all rules on the facts, and returns the verdict: the datacenter's overall status and its problems. Commands, the
- * web UI and the metric do not evaluate anything themselves; they only display this result.
+ * Runs all rules on the facts, and returns the datacenter's overall status and its problems. Commands, the web UI and
+ * the metric do not evaluate anything themselves; they only display this result.
  */
-export function buildVerdict(facts: Facts, nowMs: number): Verdict {
+export function buildStatus(facts: Facts, nowMs: number): ClusterStatus {
 	const health = findUnhealthyServices(facts);
 	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
 
@@ -88,9 +88,9 @@ export function buildVerdict(facts: Facts, nowMs: number): Verdict {
 	const isLossNamed = lost.length > 0 && facts.routes.length > 0;
 	const loss = isLossNamed ? { machines: describeLoss(lost), sites: describeSitesDown(lost, facts) } : undefined;
 
-	const verdict = summarize(problems, { leftOut: health.leftOut, unchecked: facts.unchecked, loss });
+	const status = summarize(problems, { leftOut: health.leftOut, unchecked: facts.unchecked, loss });
 	const canReadAgent = facts.node !== "";
-	return canReadAgent ? { ...verdict, Overview: buildOverview(facts, health.serviceCounts, nowMs) } : verdict;
+	return canReadAgent ? { ...status, Overview: buildOverview(facts, health.serviceCounts, nowMs) } : status;
 }
 
 const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
@@ -103,8 +103,8 @@ const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
 		"use -token to pass a token that can read agents, nodes and services; in a secure cluster, run disco login -server (with disco-edge: disco login -docker)",
 };
 
-/** Returns the verdict for a command that cannot query the agent. */
-export function verdictWithoutFacts({ code, text }: NoFacts, nowMs: number): Verdict {
+/** Returns the status for a command that cannot query the agent. */
+export function statusWithoutFacts({ code, text }: NoFacts, nowMs: number): ClusterStatus {
 	const found = failure(code, text, adviceWithoutFacts[code]);
 	const problem = { ...found, ...about("node", ""), Since: new Date(nowMs).toISOString() };
 	return summarize([problem], { leftOut: {}, unchecked: [] });
@@ -112,13 +112,13 @@ export function verdictWithoutFacts({ code, text }: NoFacts, nowMs: number): Ver
 
 interface Context {
 	/** Counts, by code, the additional problems that are not in the list. */
-	readonly leftOut: Verdict["Counts"];
+	readonly leftOut: ClusterStatus["Counts"];
 	readonly unchecked: readonly string[];
 	readonly loss?: Loss | undefined;
 }
 
-/** Builds a verdict from a list of problems. */
-function summarize(all: readonly Problem[], { leftOut, unchecked, loss }: Context): Verdict {
+/** Builds the status from a list of problems. */
+function summarize(all: readonly Problem[], { leftOut, unchecked, loss }: Context): ClusterStatus {
 	const isFailure = ({ Severity }: Problem) => Severity === "failure";
 	const sorted = all.toSorted(compareProblems);
 
@@ -135,7 +135,7 @@ function summarize(all: readonly Problem[], { leftOut, unchecked, loss }: Contex
 	};
 }
 
-function countByCode(problems: readonly Problem[], leftOut: Verdict["Counts"]): Verdict["Counts"] {
+function countByCode(problems: readonly Problem[], leftOut: ClusterStatus["Counts"]): ClusterStatus["Counts"] {
 	const counts = { ...leftOut };
 	for (const { Code } of problems) counts[Code] = (counts[Code] ?? 0) + 1;
 	return counts;

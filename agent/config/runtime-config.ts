@@ -92,7 +92,9 @@ export interface RuntimeConfig {
 	readonly datacenter: string;
 	readonly primaryDatacenter: string;
 	readonly bindAddress: string;
-	/** Whether this server bootstraps alone and names no address, key or other machine (agent/gossip/pool/lone-server.ts). */
+	/**
+	 * Whether this server bootstraps alone and names no address, key or other machine (agent/gossip/pool/lone-server.ts).
+	 */
 	readonly isConfiguredAlone: boolean;
 	readonly advertiseAddress: string;
 	readonly advertiseWanAddress: string;

@@ -2,7 +2,7 @@ import { type Answer, decode, encode } from "dns-packet";
 import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { ConsumerLog } from "../datacenter/tools/index.ts";
+import { ToolLog } from "../datacenter/tools/index.ts";
 import { createResponder } from "./responder.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog } from "./testing/test-catalog.ts";
@@ -13,7 +13,7 @@ function setUp() {
 	catalog.service("n1", { service: "web", port: 80 });
 
 	const clock = new FakeClock(1_700_000_000_000);
-	const consumers = new ConsumerLog(clock, "n1");
+	const toolLog = new ToolLog(clock, "n1");
 	const settings = { options: defaultDnsConfig };
 	const respond = createResponder({
 		endpoints: catalog.endpoints,
@@ -22,12 +22,12 @@ function setUp() {
 		clock,
 		random: fakeRandom(1),
 		logger: silentLogger,
-		consumers,
+		toolLog,
 	});
 
 	const packet = encode({ id: 1, questions: [{ name: "Web.service.consul", type: "A" }] });
 	const ask = async (client?: string) => decode((await respond(packet, "udp", client)) ?? Buffer.alloc(0)).answers;
-	return { respond, catalog, clock, consumers, settings, ask };
+	return { respond, catalog, clock, toolLog, settings, ask };
 }
 
 it("reflects changes to the catalog and the options immediately", async () => {
@@ -45,10 +45,10 @@ it("reflects changes to the catalog and the options immediately", async () => {
 });
 
 it("records each client at most once in 10 s", async () => {
-	const { clock, consumers, ask } = setUp();
+	const { clock, toolLog, ask } = setUp();
 	const askAll = async () => {
 		for (const client of ["10.0.0.7", "10.0.0.8", "10.0.0.7"]) await ask(client);
-		return consumers.report().Clients.map(({ Address, Request, LastSeenMs }) => [Address, Request, LastSeenMs]);
+		return toolLog.report().Clients.map(({ Address, Request, LastSeenMs }) => [Address, Request, LastSeenMs]);
 	};
 	const seenAt = (atMs: number) => ["10.0.0.7", "10.0.0.8"].map((client) => [client, "web.service.consul", atMs]);
 

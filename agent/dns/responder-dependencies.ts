@@ -1,7 +1,7 @@
 import type { Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DnsConfig } from "../config/index.ts";
-import type { ConsumerLog } from "../datacenter/index.ts";
+import type { ToolLog } from "../datacenter/index.ts";
 import type { GuardedEndpoints } from "../endpoints/index.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
@@ -22,7 +22,7 @@ export interface ResponderDependencies {
 	/** Whether names are interpreted strictly as in Consul 1.14 (`-compat`). */
 	readonly compat?: boolean;
 	/** Records which clients look up which names. */
-	readonly consumers?: ConsumerLog;
+	readonly toolLog?: ToolLog;
 	/** Called for each instance or node that has to be left out of an answer, with the reason. */
 	readonly onLeftOut?: ReportLeftOut;
 }

@@ -37,7 +37,7 @@ import type { EnrollmentEndpoints } from "./enrollment-endpoints.ts";
 import type { KvChange, KvChanged, KvChangeOptions, KvPage, KvPageOptions, KvPageQuestion } from "./kv-types.ts";
 import type { EndSignal, ReadOptions, Result, WriteOptions } from "./options.ts";
 import type { ServiceDigest } from "./summaries/index.ts";
-import type { ConsumerEndpoints } from "./tool-endpoints.ts";
+import type { ToolEndpoints } from "./tool-endpoints.ts";
 
 export type { EndSignal, ReadOptions, Result, WriteOptions };
 
@@ -67,7 +67,7 @@ export interface Endpoints {
 	readonly authority?: CaEndpoints;
 	readonly agents?: AgentsEndpoints;
 	readonly timeline?: TimelineEndpoints;
-	readonly consumers?: ConsumerEndpoints;
+	readonly tools?: ToolEndpoints;
 	readonly enrollment?: EnrollmentEndpoints;
 	/** Absent while ACLs are off. */
 	readonly acl?: AclEndpoints;

@@ -149,4 +149,4 @@ export { createSelections, type Selections } from "./selections.ts";
 export type { Server } from "./server.ts";
 export { createSingleServerPool, lastPeerError, requireDataFormat, type ServerPool } from "./server-pool.ts";
 export { nodeDigests, type ServiceDigest, serviceDigests } from "./summaries/index.ts";
-export type { ConsumerEndpoints } from "./tool-endpoints.ts";
+export type { ToolEndpoints } from "./tool-endpoints.ts";

@@ -113,10 +113,10 @@ const methodKinds = {
 	timeline: { changes: "read" },
 	authority: { roots: "read", signService: "write", signAgent: "write" },
 	agents: { act: "write", take: "write", report: "write" },
-	consumers: {
+	tools: {
 		report: "write",
+		consumers: "read",
 		list: "read",
-		tools: "read",
 		traces: "read",
 		requests: "read",
 		traffic: "read",

@@ -13,12 +13,12 @@ import type {
 import type { ReadOptions, Result, WriteOptions } from "./options.ts";
 
 /**
- * Tracks consumers: the programs that depend on services, nodes and keys. Each agent regularly reports its own
- * consumers to the leader, which keeps them in memory only.
+ * Tracks disco's tools, and the other programs that depend on services, nodes and keys. Each agent regularly reports
+ * its own to the leader, which keeps them in memory only.
  */
-export interface ConsumerEndpoints {
+export interface ToolEndpoints {
 	/**
-	 * Replaces what one agent has reported: its clients and tools, or only its tools. `encoded` is a `ConsumerReport` as
+	 * Replaces what one agent has reported: its clients and tools, or only its tools. `encoded` is a `ToolReport` as
 	 * JSON. Fails with `CONSUMERS_TOO_MANY` if the leader has no room for the report.
 	 *
 	 * Returns whether the next report may be an update of this one. That is false after an update whose previous
@@ -26,12 +26,12 @@ export interface ConsumerEndpoints {
 	 */
 	report(node: string, encoded: string, options: WriteOptions): Promise<boolean>;
 	/** Returns the consumers of a service, node or key, ordered by the time of their first request. */
-	list(subject: Use, options: ReadOptions): Promise<Result<readonly Consumer[]>>;
+	consumers(subject: Use, options: ReadOptions): Promise<Result<readonly Consumer[]>>;
 	/**
 	 * Returns the tools (such as balancers and registrators) that have announced themselves to any agent, ordered by name
 	 * and host.
 	 */
-	tools(options: ReadOptions): Promise<Result<readonly Tool[]>>;
+	list(options: ReadOptions): Promise<Result<readonly Tool[]>>;
 	/** Returns traces of how the latest service changes propagated, newest first. */
 	traces(question: TraceQuestion, options: ReadOptions): Promise<Result<readonly Trace[]>>;
 	/**

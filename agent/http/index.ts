@@ -4,7 +4,7 @@
 
 export type {
 	ClusterActions,
-	ComputeVerdict,
+	ComputeStatus,
 	HttpConfig,
 	HttpListenAddress,
 	HttpServer,

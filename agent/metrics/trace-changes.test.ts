@@ -32,7 +32,7 @@ it("measures each change of the leader once, when the tools had time to report",
 	let leads = true;
 
 	const stop = traceChanges({
-		consumers: {
+		tools: {
 			traces: async ({ sinceMs = 0, untilMs = 0 }) => {
 				asked.push([sinceMs, untilMs]);
 				return { value: [trace], index: 1, knownLeader: true, lastContactMs: 0 };

@@ -3,7 +3,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import type { Trace } from "../../protocol/api/index.ts";
-import type { ConsumerEndpoints } from "../endpoints/index.ts";
+import type { ToolEndpoints } from "../endpoints/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
 const intervalMs = 10_000;
@@ -17,14 +17,14 @@ const changesMax = 1_000;
  * Returns a function that stops measuring.
  */
 export function traceChanges(parts: {
-	readonly consumers: Pick<ConsumerEndpoints, "traces">;
+	readonly tools: Pick<ToolEndpoints, "traces">;
 	readonly isLeader: () => boolean;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly send: (traces: readonly Trace[]) => Promise<void>;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): () => void {
-	const { consumers, isLeader, metrics, send, clock, logger } = parts;
+	const { tools, isLeader, metrics, send, clock, logger } = parts;
 	let isStopped = false;
 	let measuredUntilMs = clock.nowMs();
 	let timer = clock.after(intervalMs, next);
@@ -45,7 +45,7 @@ export function traceChanges(parts: {
 		measuredUntilMs = untilMs;
 
 		const readOptions = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
-		const { value } = await consumers.traces({ sinceMs, untilMs, limit: changesMax }, readOptions);
+		const { value } = await tools.traces({ sinceMs, untilMs, limit: changesMax }, readOptions);
 		for (const trace of value) observe(trace);
 		await send(value);
 	}

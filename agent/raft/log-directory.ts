@@ -10,7 +10,8 @@ import { unknownFormat } from "./segment-scan.ts";
  *   Likewise, disco rejects Consul's database
  * - `vote`: the current term and vote (`hard-state.ts`)
  * - `commit`: the newest entry that is known to be committed (`commit-file.ts`)
- * - `given-up`: keeps a server from starting after the cluster was recovered without it (`agent/data-directory/given-up.ts`)
+ * - `given-up`: keeps a server from starting after the cluster was recovered without it
+ *   (`agent/data-directory/given-up.ts`)
  * - `peers.info`: instructions for operators whose cluster has lost servers
  * - `log-NUMBER`: a segment of the log; the number (20 digits, so that names sort) is the index of its first entry
  * - `snapshot-NUMBER`: the state after entry NUMBER

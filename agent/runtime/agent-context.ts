@@ -2,7 +2,7 @@ import type { Activity, Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import type { ConsumerLog } from "../datacenter/index.ts";
+import type { ToolLog } from "../datacenter/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import type { AgentMetricName } from "../metrics/index.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
@@ -26,7 +26,7 @@ export interface AgentContext {
 	readonly activity: Activity;
 	readonly random: Random;
 	/** Records which programs use this agent. Undefined with `-compat`. */
-	readonly consumers: ConsumerLog | undefined;
+	readonly toolLog: ToolLog | undefined;
 	readonly metrics: Metrics<AgentMetricName>;
 	/** Schedules the requests from clients and other agents. */
 	readonly queue: FairQueue;

@@ -59,8 +59,8 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 			logger: silentLogger,
 			opened: closers,
 		};
-		const verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts: {} } as const;
-		await startNotifying(context as unknown as AgentContext, datacenter, async () => verdict, failures);
+		const status = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts: {} } as const;
+		await startNotifying(context as unknown as AgentContext, datacenter, async () => status, failures);
 		await expect.poll(() => clock.advanceAsync(5_000).then(isDone), { interval: 5, timeout: 20_000 }).toBe(true);
 		for (const close of closers) await close();
 	}

@@ -2,9 +2,9 @@
  * Sends notifications about the cluster's problems to the receivers in `DISCO_NOTIFY`. This directory is loaded only if
  * the variable is set.
  *
- * Every few seconds, the agent computes the cluster's status (the verdict). The `Tracker` decides which problems have
- * begun or ended, and one outbox per receiver delivers those changes. Agents with the same receivers coordinate through
- * a gossip tag, so that only one of them reports each problem.
+ * Every few seconds, the agent computes the cluster's status. The `Tracker` decides which problems have begun or ended,
+ * and one outbox per receiver delivers those changes. Agents with the same receivers coordinate through a gossip tag,
+ * so that only one of them reports each problem.
  */
 
 import { setMaxListeners } from "node:events";
@@ -19,7 +19,7 @@ import { findPeers, formatNotifyTag, notifyTag, shortHash } from "../../status/n
 import { openReportedFile } from "../../status/notifications/reported-file.ts";
 import { sendMessage, sendSample } from "../../status/notifications/send.ts";
 import { Tracker } from "../../status/notifications/tracker.ts";
-import type { ComputeVerdict } from "../http/index.ts";
+import type { ComputeStatus } from "../http/index.ts";
 import { dependsOnOthers } from "../leader/index.ts";
 import { allowAll, anonymousToken } from "../security/policy/index.ts";
 import type { AgentContext } from "./agent-context.ts";
@@ -29,13 +29,13 @@ import { createOwnKeysReader } from "./own-keys.ts";
 const intervalMs = 5_000;
 
 /**
- * Watches the verdict and sends notifications until the agent stops. Returns a function that sends a test message.
+ * Watches the status and sends notifications until the agent stops. Returns a function that sends a test message.
  * `failures` is kept up to date with an error message for each receiver whose last notification was not delivered.
  */
 export async function startNotifying(
 	context: AgentContext,
 	datacenter: OwnDatacenter,
-	computeVerdict: ComputeVerdict,
+	computeStatus: ComputeStatus,
 	failures: Map<string, string>,
 ): Promise<() => Promise<readonly NotifyResult[]>> {
 	const { config, clock, activity, opened } = context;
@@ -103,7 +103,7 @@ export async function startNotifying(
 
 	/** Returns whether the next check is needed even without an event. */
 	async function checkForProblems(): Promise<boolean> {
-		const verdict = await computeVerdict({
+		const status = await computeStatus({
 			...chooseReader(context, datacenter),
 			permissions: allowAll,
 			mayReadAgent: true,
@@ -115,11 +115,11 @@ export async function startNotifying(
 
 		const members = datacenter.members();
 		const leader = members.find(
-			({ address, tags }) => hostPort(address, Number(tags["port"])) === verdict.Overview?.Leader,
+			({ address, tags }) => hostPort(address, Number(tags["port"])) === status.Overview?.Leader,
 		);
 		const peers = findPeers(members, node, group, leader?.name);
 
-		const changes = tracker.update(verdict, peers, clock.monotonicMs(), clock.nowMs());
+		const changes = tracker.update(status, peers, clock.monotonicMs(), clock.nowMs());
 		for (const post of outboxes) post(changes);
 		hasUnsent ||= changes.length > 0;
 		if (hasUnsent) announce();
@@ -127,10 +127,10 @@ export async function startNotifying(
 		await saved;
 
 		// Only the first-ranked agent reports failed deployments, but all agents read them, to know which ones are new.
-		const failedDeployments = await deployments.readNew(verdict, signal);
+		const failedDeployments = await deployments.readNew(status, signal);
 		if (peers.rank === 0) for (const post of outboxes) post(failedDeployments);
 
-		return !isSettled(verdict) || tracker.hasProblems || dependsOnOthers(config, members);
+		return !isSettled(status) || tracker.hasProblems || dependsOnOthers(config, members);
 	}
 
 	async function checkPeriodically(): Promise<void> {

@@ -7,12 +7,7 @@ import type { RuntimeConfig } from "../config/index.ts";
 import type { DnsServer } from "../dns/index.ts";
 import type { RpcTls } from "../enrollment/credentials/index.ts";
 import { aliveServers, serversInDatacenter } from "../gossip/pool/index.ts";
-import {
-	type ComputeVerdict,
-	createHttpServer,
-	type HttpListenAddress,
-	type HttpServerOptions,
-} from "../http/index.ts";
+import { type ComputeStatus, createHttpServer, type HttpListenAddress, type HttpServerOptions } from "../http/index.ts";
 import { dependsOnOthers } from "../leader/index.ts";
 import type { LocalAgent } from "../local/index.ts";
 import { metricFilter } from "../metrics/index.ts";
@@ -56,7 +51,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 
 	// The notifier records its delivery failures here, and the cluster's status includes them.
 	const notifyFailures = new Map<string, string>();
-	const computeVerdict = openVerdict(context, deps, () => [...notifyFailures.values()]);
+	const computeStatus = openStatus(context, deps, () => [...notifyFailures.values()]);
 	const notifyModule = config.notify.length === 0 ? undefined : await import("./notify.ts");
 
 	const server = createHttpServer({
@@ -81,8 +76,8 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 		cluster: clusterActions(context, deps.datacenter),
 		ui: config.ui ? uiOptions(config) : undefined,
 		dnsLookup: deps.dns.lookUp,
-		computeVerdict,
-		sendSample: await notifyModule?.startNotifying(context, deps.datacenter, computeVerdict, notifyFailures),
+		computeStatus,
+		sendSample: await notifyModule?.startNotifying(context, deps.datacenter, computeStatus, notifyFailures),
 		devStatus: deps.devStatus,
 		metrics: {
 			metrics: context.metrics,
@@ -92,7 +87,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 			prometheus: config.telemetry.prometheusRetentionMs > 0,
 		},
 		cache: cacheOptions(deps.datacenter),
-		consumers: context.consumers,
+		toolLog: context.toolLog,
 		audit: audit?.record,
 		queue: context.queue,
 		logger: logger.named("agent.http"),
@@ -132,23 +127,23 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 }
 
 /**
- * Returns the function that computes the cluster's status (its verdict). On a server, it also starts the status metrics
- * and the recording of incidents.
+ * Returns the function that computes the cluster's status. On a server, it also starts the status metrics and the
+ * recording of incidents.
  */
-function openVerdict(
+function openStatus(
 	context: AgentContext,
 	deps: HttpDependencies,
 	notifyFailures: () => readonly string[],
-): ComputeVerdict {
-	const { config, active, consumers, metrics, clock, activity, logger, opened } = context;
+): ComputeStatus {
+	const { config, active, toolLog, metrics, clock, activity, logger, opened } = context;
 	const { server } = deps.datacenter;
 	const readKeys = createOwnKeysReader(context, deps.datacenter);
 
-	const computeVerdict = createJudge({
+	const computeStatus = createJudge({
 		config,
 		self: () => describeSelf(context, deps),
 		local: deps.local,
-		consumers,
+		toolLog,
 		certificates: () => ({
 			rpc: deps.rpcTls.certificate(),
 			https: config.https.port < 0 ? undefined : active.current().httpTls.files.cert,
@@ -158,7 +153,7 @@ function openVerdict(
 		leadership: server?.engine.leadership,
 		clock,
 	});
-	if (server === undefined) return computeVerdict;
+	if (server === undefined) return computeStatus;
 
 	const incidents = createIncidentRecorder({
 		readKeys,
@@ -168,20 +163,22 @@ function openVerdict(
 	});
 
 	const isFollower = () => server.engine.leadership?.isLeader() === false;
-	const verdict = async () => {
+	const leaderStatus = async () => {
 		// Leave the status to the leader. A follower computes it only while there is no leader.
 		if (isFollower() && server.cluster.leaderAddress() !== "") return undefined;
 
 		const reader = { endpoints: server.unguardedEndpoints(), token: "", permissions: allowAll, mayReadAgent: true };
-		const result = await computeVerdict({ ...reader, datacenter: "", withRoutes: true });
+		const result = await computeStatus({ ...reader, datacenter: "", withRoutes: true });
 		// Do not await the write, because it must not delay the metrics.
-		if (!isFollower() && consumers !== undefined) void incidents.record(result);
+		if (!isFollower() && toolLog !== undefined) void incidents.record(result);
 		return result;
 	};
 
 	const hasWork = () => incidents.hasIncidents() || dependsOnOthers(config, deps.datacenter.members());
-	opened.push(countProblems({ verdict, hasWork, metrics, clock, activity, logger: logger.named("agent") }));
-	return computeVerdict;
+	opened.push(
+		countProblems({ computeStatus: leaderStatus, hasWork, metrics, clock, activity, logger: logger.named("agent") }),
+	);
+	return computeStatus;
 }
 
 /**

@@ -4,9 +4,9 @@ import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { ToolChange } from "../../protocol/api/index.ts";
 import { read, startServer, write } from "../datacenter/testing/test-server.ts";
-import { ConsumerLog, encodeRenewal } from "../datacenter/tools/index.ts";
+import { encodeRenewal, ToolLog } from "../datacenter/tools/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
-import { reportConsumers } from "./report-tools.ts";
+import { reportTools } from "./report-tools.ts";
 
 const watching = {
 	request: "/v1/kv/a",
@@ -19,7 +19,7 @@ const watching = {
 /** Starts reporting and counts the attempts. If `failure` is given, every attempt fails with it. */
 function start(build: string, failure?: string, refusesRenewals = false) {
 	const clock = new FakeClock();
-	const log = new ConsumerLog(clock, "n1");
+	const log = new ToolLog(clock, "n1");
 	const sent: string[] = [];
 	const reports: { Clients?: unknown[]; Tools: unknown[]; ToolsValidMs: number; SentMs: number }[] = [];
 
@@ -30,7 +30,7 @@ function start(build: string, failure?: string, refusesRenewals = false) {
 		if (failure !== undefined) throw new Error(failure);
 	};
 
-	const stop = reportConsumers({
+	const stop = reportTools({
 		log,
 		node: "n1",
 		clock,
@@ -38,7 +38,7 @@ function start(build: string, failure?: string, refusesRenewals = false) {
 		token: () => "",
 		isLeader: () => false,
 		activity: new Activity(clock),
-		endpoints: { consumers: { report } } as unknown as Endpoints,
+		endpoints: { tools: { report } } as unknown as Endpoints,
 		members: () => [{ tags: { role: "consul", build } }],
 	});
 
@@ -127,16 +127,16 @@ it("reports within 0.2 seconds that an announcement has expired", async () => {
 
 it("sends each change and client once, and everything to a new or older leader", async () => {
 	const clock = new FakeClock();
-	const log = new ConsumerLog(clock, "n1");
-	let leader = (await startServer()).endpoints.consumers;
+	const log = new ToolLog(clock, "n1");
+	let leader = (await startServer()).endpoints.tools;
 	const sent: string[] = [];
 
 	const report = async (node: string, encoded: string) => {
-		const { Clients, Tools } = JSON.parse(encoded) as Partial<ReturnType<ConsumerLog["report"]>>;
+		const { Clients, Tools } = JSON.parse(encoded) as Partial<ReturnType<ToolLog["report"]>>;
 		sent.push(`${Tools?.[0]?.Changes?.map(({ Index }) => Index)}${Clients ? " and clients" : ""}`);
 		return leader.report(node, encoded, write);
 	};
-	const stop = reportConsumers({
+	const stop = reportTools({
 		log,
 		node: "n1",
 		clock,
@@ -144,7 +144,7 @@ it("sends each change and client once, and everything to a new or older leader",
 		token: () => "",
 		isLeader: () => false,
 		activity: new Activity(clock),
-		endpoints: { consumers: { report } } as unknown as Endpoints,
+		endpoints: { tools: { report } } as unknown as Endpoints,
 		members: () => [{ tags: { role: "consul", build: "1.14.4:0.6.0:disco" } }],
 	});
 
@@ -162,10 +162,10 @@ it("sends each change and client once, and everything to a new or older leader",
 	log.recordWatch({ ...watching, address: "10.0.0.8" });
 	expect(await sentAfterChange()).toEqual(["3 and clients"]);
 
-	leader = (await startServer()).endpoints.consumers;
+	leader = (await startServer()).endpoints.tools;
 	expect(await sentAfterChange()).toEqual(["4", "1,2,3,4 and clients"]);
 	expect(await sentAfterChange()).toEqual(["5"]);
-	expect((await leader.list(watching.use, read)).value).toHaveLength(2);
+	expect((await leader.consumers(watching.use, read)).value).toHaveLength(2);
 
 	leader = { ...leader, report: async () => false };
 	expect(await sentAfterChange()).toEqual(["6", "1,2,3,4,5,6 and clients"]);

@@ -3,15 +3,15 @@ import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Tool } from "../../protocol/api/index.ts";
 import { toUpdate } from "../../protocol/tools/state-update.ts";
-import { type ConsumerLog, encodeRenewal } from "../datacenter/index.ts";
+import { encodeRenewal, type ToolLog } from "../datacenter/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 import { isUnknownMethod } from "../rpc/index.ts";
 
-// Each agent reports its consumers to the leader. A report has two lists: clients, the programs that send requests to
-// the agent, and tools, disco's own programs such as balancers, which also report their state. Each list is sent after
-// it changes, and is repeated so that it does not expire at the leader. If the leader accepts updates, a report leaves
-// out what the previous one contained.
+// Each agent reports the programs that use it to the leader. A report has two lists: clients, the programs that send
+// requests to the agent, and tools, disco's own programs such as balancers, which also report their state. Each list is
+// sent after it changes, and is repeated so that it does not expire at the leader. If the leader accepts updates, a
+// report leaves out what the previous one contained.
 
 /** How often the agent checks whether a report is due. */
 const tickMs = 1_000;
@@ -55,8 +55,8 @@ function isDiscoServer({ tags }: Pick<AgentMemberRecord, "tags">): boolean {
  * Reports the programs that use this agent to the leader, shortly after each change and then periodically. Returns a
  * function that stops reporting.
  */
-export function reportConsumers(deps: {
-	readonly log: ConsumerLog;
+export function reportTools(deps: {
+	readonly log: ToolLog;
 	readonly node: string;
 	readonly endpoints: Endpoints;
 	readonly members: () => readonly Pick<AgentMemberRecord, "tags">[];
@@ -186,7 +186,7 @@ export function reportConsumers(deps: {
 	/** Extends the last report. Returns false if the leader needs a full report instead. */
 	async function renew(nowMs: number): Promise<boolean> {
 		try {
-			await endpoints.consumers?.report(node, renewal, { datacenter: "", token: token() });
+			await endpoints.tools?.report(node, renewal, { datacenter: "", token: token() });
 			lastToolsReport = { ...lastToolsReport, atMs: nowMs };
 			return true;
 		} catch (error) {
@@ -213,7 +213,7 @@ export function reportConsumers(deps: {
 
 		try {
 			const encoded = JSON.stringify({ ...list, ...update, ToolsValidMs: validMs });
-			const isUpdatable = await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
+			const isUpdatable = await endpoints.tools?.report(node, encoded, { datacenter: "", token: token() });
 			if (isUpdatable === true) updatable = { sentMs: list.SentMs, tools: list.Tools };
 			else if (update !== undefined) return "incomplete";
 

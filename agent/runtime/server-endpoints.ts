@@ -6,7 +6,6 @@ import {
 	agentsEndpoints,
 	CommitTimes,
 	catalogEndpoints,
-	consumerEndpoints,
 	coordinateEndpoints,
 	createBlockingQueries,
 	createLockDelays,
@@ -19,6 +18,7 @@ import {
 	queryEndpoints,
 	sessionEndpoints,
 	timelineEndpoints,
+	toolEndpoints,
 	txnEndpoints,
 } from "../datacenter/index.ts";
 import {
@@ -153,7 +153,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			const elapsedMs = options.clock.monotonicMs() - startedMs;
 
 			options.timeWrite?.(command.kind, elapsedMs);
-			// Remember when catalog changes were committed, so that their propagation to consumers can be traced.
+			// Remember when catalog changes were committed, so that their propagation to the tools can be traced.
 			if (command.kind === "register" || command.kind === "deregister") {
 				const endMs = options.clock.nowMs();
 				commits.add(index, endMs - elapsedMs, endMs);
@@ -220,7 +220,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		internal: internalEndpoints(server),
 		agents: agentsEndpoints(server, { clock, random, pool: options.agents }),
 		timeline: timelineEndpoints(server, { ...options, logger }),
-		consumers: consumerEndpoints(server, {
+		tools: toolEndpoints(server, {
 			clock,
 			commits,
 			datacenter,

@@ -98,7 +98,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	const commonClock = openCommonClock(deps, cluster);
 	const local: LocalEndpoints = openLocalEndpoints(deps, core, commonClock);
 
-	const { consumers, kv } = local.current();
+	const { tools, kv } = local.current();
 	const isLeader = () => engine.log.state().role === "leader";
 	opened.push(
 		checkExternalServices({
@@ -109,8 +109,8 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 			logger: logger.named("agent.server"),
 		}),
 	);
-	if (consumers !== undefined) {
-		opened.push(traceChanges({ consumers, isLeader, metrics, send: deps.sendTraces, clock: commonClock, logger }));
+	if (tools !== undefined) {
+		opened.push(traceChanges({ tools, isLeader, metrics, send: deps.sendTraces, clock: commonClock, logger }));
 	}
 
 	const initializeCluster = (current: RuntimeConfig) =>

@@ -2,13 +2,13 @@ import { type Activity, afterAbout, type Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
-import { problemCodes, type Verdict } from "../../protocol/api/index.ts";
+import { type ClusterStatus, problemCodes } from "../../protocol/api/index.ts";
 import { isSettled } from "../../status/is-settled.ts";
 import type { AgentMetricName } from "../metrics/index.ts";
 
 const intervalMs = 5_000;
 /**
- * The pause after computing a verdict is this many times as long as the computation took, which limits the CPU time
+ * The pause after computing the status is this many times as long as the computation took, which limits the CPU time
  * spent on it in a large datacenter.
  */
 const pauseFactor = 20;
@@ -16,11 +16,11 @@ const intervalMsMax = 30_000;
 
 interface Dependencies {
 	/**
-	 * Computes the verdict with full permissions. Returns undefined if another server is the leader, because that server
+	 * Computes the status with full permissions. Returns undefined if another server is the leader, because that server
 	 * then exports the metrics.
 	 */
-	readonly verdict: () => Promise<Verdict | undefined>;
-	/** Returns whether the verdict is needed regularly even while it shows no problem. */
+	readonly computeStatus: () => Promise<ClusterStatus | undefined>;
+	/** Returns whether the status is needed regularly even while it shows no problem. */
 	readonly hasWork: () => boolean;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly clock: Clock;
@@ -29,11 +29,11 @@ interface Dependencies {
 }
 
 /**
- * Periodically computes the verdict (the cluster's status), and exports its problem counts as metrics. Returns a
- * function that stops the updates.
+ * Periodically computes the cluster's status, and exports its problem counts as metrics. Returns a function that stops
+ * the updates.
  */
-export function countProblems({ verdict, hasWork, metrics, clock, activity, logger }: Dependencies): () => void {
-	let latest: Verdict | undefined;
+export function countProblems({ computeStatus, hasWork, metrics, clock, activity, logger }: Dependencies): () => void {
+	let latest: ClusterStatus | undefined;
 	let isStopped = false;
 
 	// A gauge that returns NaN is omitted. Omit the codes that have no problems, because they would add a hundred series
@@ -44,7 +44,7 @@ export function countProblems({ verdict, hasWork, metrics, clock, activity, logg
 	async function refresh(): Promise<void> {
 		const startMs = clock.monotonicMs();
 		try {
-			latest = await verdict();
+			latest = await computeStatus();
 		} catch (error) {
 			latest = undefined;
 			logger.error("failed to compute the status, so its metrics are missing", { error: errorMessage(error) });

@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { TrafficQuestion, TrafficReport, Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus, TrafficQuestion, TrafficReport } from "../../protocol/api/index.ts";
 import { type Incident, incidentPrefix, incidentsMax, parseIncident } from "../../protocol/routes/incidents.ts";
 import { IncidentLog, type IncidentWrite } from "../../status/incidents/incident-log.ts";
 import { findRecovered } from "../../status/incidents/incident-probes.ts";
@@ -39,14 +39,14 @@ export function parseIncidents(records: readonly KvRecord[]): ReadonlyMap<string
 }
 
 interface IncidentRecorder {
-	/** Stores the incidents of a verdict. Only the leader calls it. */
-	record(verdict: Verdict): Promise<void>;
-	/** Returns whether an incident is stored. One that has ended needs more verdicts until it is closed. */
+	/** Stores the incidents that the status shows. Only the leader calls it. */
+	record(status: ClusterStatus): Promise<void>;
+	/** Returns whether an incident is stored. One that has ended needs more status reports until it is closed. */
 	hasIncidents(): boolean;
 }
 
 /**
- * Stores each verdict's route incidents (outages and degradations) in the KV store, so that they survive restarts of
+ * Stores the status's route incidents (outages and degradations) in the KV store, so that they survive restarts of
  * balancers and servers.
  */
 export function createIncidentRecorder({ readKeys, endpoints, clock, logger }: Dependencies): IncidentRecorder {
@@ -65,28 +65,28 @@ export function createIncidentRecorder({ readKeys, endpoints, clock, logger }: D
 
 	async function queryBalancers(query: TrafficQuestion): Promise<TrafficReport> {
 		const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0, signal } as const;
-		const response = await endpoints().consumers?.traffic(query, options);
+		const response = await endpoints().tools?.traffic(query, options);
 		return response?.value ?? { Balancers: [], Silent: [] };
 	}
 
-	async function record(verdict: Verdict): Promise<void> {
+	async function record(status: ClusterStatus): Promise<void> {
 		const recorded = parseIncidents((await readKeys(incidentPrefix, signal)).value);
 		hasIncidents = recorded.size > 0;
-		await Promise.all(log.update(verdict, recorded, clock.nowMs()).map(write));
+		await Promise.all(log.update(status, recorded, clock.nowMs()).map(write));
 
-		for (const key of await findRecovered(verdict, queryBalancers, clock.nowMs())) {
+		for (const key of await findRecovered(status, queryBalancers, clock.nowMs())) {
 			const incident = recorded.get(key);
 			if (incident !== undefined && incident.EndedAt === undefined)
 				await write(log.recover(key, incident, clock.nowMs()));
 		}
 	}
 
-	async function recordUnlessBusy(verdict: Verdict): Promise<void> {
-		if (isBusy || !hasLeader(verdict)) return;
+	async function recordUnlessBusy(status: ClusterStatus): Promise<void> {
+		if (isBusy || !hasLeader(status)) return;
 
 		isBusy = true;
 		try {
-			await record(verdict);
+			await record(status);
 		} catch (error) {
 			if (clock.monotonicMs() - warnedMs < warningPauseMs) return;
 			warnedMs = clock.monotonicMs();

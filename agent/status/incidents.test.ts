@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { RouteReport, Tool, Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus, RouteReport, Tool } from "../../protocol/api/index.ts";
 import {
 	type Incident,
 	incidentKey,
@@ -12,7 +12,7 @@ import {
 import { mergeRoutes } from "../../protocol/routes/index.ts";
 import { IncidentLog } from "../../status/incidents/incident-log.ts";
 import { withIncidents } from "../../status/incidents/open-incidents.ts";
-import { buildVerdict } from "../../status/status.ts";
+import { buildStatus } from "../../status/status.ts";
 import { healthy } from "../../status/testing/facts.ts";
 
 const startMs = Date.UTC(2030, 0, 1);
@@ -43,7 +43,7 @@ function balancer(Node: string, routes: RouteReport | RouteReport[], startedSeco
 function leader() {
 	const recorded = new Map<string, Incident>();
 	let [log, nowMs] = [new IncidentLog(), startMs];
-	let verdict: Verdict | undefined;
+	let status: ClusterStatus | undefined;
 
 	/**
 	 * Advances the time and returns the entries that were added to Changes. `missed` lists the nodes whose balancers do
@@ -55,9 +55,9 @@ function leader() {
 			const isBalancerExpected = (node: string) => missed.includes(node);
 			const routes = withIncidents(mergeRoutes(balancers), recorded, { balancers, isBalancerExpected, nowMs });
 			const Balancers = balancers.map((tool) => ({ ...tool, RoutesLeftOut: 0 }));
-			verdict = { ...buildVerdict({ ...healthy, balancers, routes }, nowMs), Routes: routes, Balancers };
+			status = { ...buildStatus({ ...healthy, balancers, routes }, nowMs), Routes: routes, Balancers };
 
-			for (const { key, incident, note } of log.update(verdict, recorded, nowMs)) {
+			for (const { key, incident, note } of log.update(status, recorded, nowMs)) {
 				if (incident === undefined) recorded.delete(key);
 				else recorded.set(key, parseIncident(JSON.stringify(incident)) as Incident);
 				if (note !== "") notes.push(brief(note));
@@ -66,7 +66,7 @@ function leader() {
 		return notes;
 	}
 
-	const problems = () => verdict?.Problems.map(({ Code, Since, Reason }) => `${Code} ${secondsOf(Since)}: ${Reason}`);
+	const problems = () => status?.Problems.map(({ Code, Since, Reason }) => `${Code} ${secondsOf(Since)}: ${Reason}`);
 	const changeLeader = () => {
 		log = new IncidentLog();
 	};
@@ -116,7 +116,7 @@ describe("the record of incidents", () => {
 	});
 
 	it.each([
-		["a verdict has shown", ok, failing],
+		["a status has shown", ok, failing],
 		["only a served request shows", failing, { ...failing, ServedAt: at(22) }],
 	])("says that an outage had a break that %s", (_, during, after) => {
 		const { run } = leader();

@@ -13,11 +13,11 @@ import { inspectDisk } from "../../status/machine/disk.ts";
 import { inspectPid } from "../../status/machine/process.ts";
 import { withoutArrivalReports } from "../../status/planned/arrivals.ts";
 import { withRunningDeployments } from "../../status/planned/deployments.ts";
-import { buildVerdict } from "../../status/status.ts";
+import { buildStatus } from "../../status/status.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import type { ConsumerLog } from "../datacenter/index.ts";
+import type { ToolLog } from "../datacenter/index.ts";
 import type { Leadership, ReadOptions } from "../endpoints/index.ts";
-import { type ComputeVerdict, memberStatusNumbers } from "../http/index.ts";
+import { type ComputeStatus, memberStatusNumbers } from "../http/index.ts";
 import type { LocalAgent } from "../local/index.ts";
 import { withReadableRoutes } from "../security/authorization/index.ts";
 import { type Authorizer, allowAll } from "../security/policy/index.ts";
@@ -30,7 +30,7 @@ interface JudgeDependencies {
 	readonly self: () => SelfBody;
 	readonly local: LocalAgent;
 	/** Undefined with `-compat`, where tools do not announce themselves. */
-	readonly consumers: ConsumerLog | undefined;
+	readonly toolLog: ToolLog | undefined;
 	readonly certificates: Parameters<typeof createCertificateReader>[0]["own"];
 	/** Present only on servers with a replicated log. */
 	readonly leadership: Leadership | undefined;
@@ -46,8 +46,7 @@ interface JudgeDependencies {
 const reportMsMax = 30_000;
 
 /**
- * The placeholder for the agent's facts when the token may not read them, or when the verdict is for another
- * datacenter.
+ * The placeholder for the agent's facts when the token may not read them, or when the status is for another datacenter.
  */
 const hiddenAgent = {
 	...extractSelfFacts({
@@ -62,11 +61,11 @@ const hiddenAgent = {
 };
 
 /**
- * Returns a function that computes the verdict: the cluster's status with its list of problems. It uses only the facts
- * that this agent knows and that the caller's token may see.
+ * Returns a function that computes the cluster's status with its list of problems. It uses only the facts that this
+ * agent knows and that the caller's token may see.
  */
-export function createJudge(deps: JudgeDependencies): ComputeVerdict {
-	const { config, local, consumers, clock } = deps;
+export function createJudge(deps: JudgeDependencies): ComputeStatus {
+	const { config, local, toolLog, clock } = deps;
 	const node = config.nodeName;
 	const readCertificates = createCertificateReader({ node, isServer: config.server, own: deps.certificates, clock });
 	const withFirstSeen = trackFirstSeen(clock);
@@ -78,7 +77,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		if (isLeader) startedMs = clock.monotonicMs();
 	});
 
-	// Cache the merged routes, because the leader computes a verdict every few seconds, and idle balancers keep the same
+	// Cache the merged routes, because the leader computes the status every few seconds, and idle balancers keep the same
 	// report objects.
 	let merged: { readonly balancers: readonly Tool[]; readonly routes: ReturnType<typeof mergeRoutes> } | undefined;
 	function mergeRoutesCached(balancers: readonly Tool[]) {
@@ -105,7 +104,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	 * because it is current and available even without a leader. `hidesRoutes` is set if the token may not see a route.
 	 */
 	function collectTools(leaderTools: readonly Tool[], permissions: Authorizer, isAgentShown: boolean) {
-		const localTools = isAgentShown ? (consumers?.tools() ?? []) : [];
+		const localTools = isAgentShown ? (toolLog?.tools() ?? []) : [];
 		const visibleTools = localTools.map((tool) =>
 			withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)),
 		);
@@ -143,7 +142,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 				token,
 				datacenter: isRemote ? datacenter : "",
 				members: pool,
-				readIncidents: consumers && readIncidents,
+				readIncidents: toolLog && readIncidents,
 				clock,
 			}),
 		]);
@@ -151,8 +150,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		const { tools, hidesRoutes } = collectTools(datacenterFacts.tools, permissions, isAgentShown);
 		const balancers = findBalancers(tools);
 
-		const startedAgoMs =
-			isRemote || consumers === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs;
+		const startedAgoMs = isRemote || toolLog === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs;
 		// A node's balancer may only be missing temporarily: it has not reported yet, its agent has failed, or it has gone
 		// silent.
 		const isBalancerExpected = (name: string) =>
@@ -176,16 +174,16 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			routes: withIncidents(reportedRoutes, incidents, { balancers, isBalancerExpected, nowMs: clock.nowMs() }),
 			notifyFailures: isAgentShown ? deps.notifyFailures() : [],
 			knowsAllTools:
-				consumers !== undefined && datacenterFacts.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
+				toolLog !== undefined && datacenterFacts.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: datacenterFacts.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
 			unchecked: [...agent.unchecked, ...datacenterFacts.unchecked],
 		});
 
-		const verdict = buildVerdict(facts, clock.nowMs());
+		const status = buildStatus(facts, clock.nowMs());
 		const isComplete = !facts.isFiltered && facts.leader !== "" && facts.unanswered.length === 0;
 		return {
-			...verdict,
-			Problems: isRemote ? verdict.Problems : withFirstSeen(verdict.Problems, isComplete),
+			...status,
+			Problems: isRemote ? status.Problems : withFirstSeen(status.Problems, isComplete),
 			...(withRoutes && {
 				Routes: routesAfterLoss(facts),
 				Balancers: balancers.map(({ Host, RoutesLeftOut = 0, Node, StartedAt }) => ({

@@ -44,7 +44,7 @@ interface ReadDatacenterOptions {
  */
 export async function readDatacenter(request: ReadDatacenterOptions) {
 	const { endpoints, token, datacenter, clock } = request;
-	const { operator, internal, consumers, health } = endpoints;
+	const { operator, internal, health } = endpoints;
 
 	const leaderResult = await settleWithin(endpoints.status.leader(datacenter || undefined), leaderMsMax, clock);
 	if (leaderResult instanceof Error && datacenter !== "") throw leaderResult;
@@ -76,7 +76,7 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		readIf(hasServer, () => internal?.serviceSummaries(options)),
 		readIf(hasServer, () => health.state("critical", options)),
 		readIf(hasServer, () => health.state("warning", options)),
-		readIf(hasLeader, () => consumers?.tools(options)),
+		readIf(hasLeader, () => endpoints.tools?.list(options)),
 		readIf(hasServer, () => endpoints.kv.list(deploymentPrefix, options)),
 		readIf(hasServer, () => request.readIncidents?.(options)),
 	]).finally(() => cancellation.abort());

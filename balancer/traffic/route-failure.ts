@@ -47,7 +47,7 @@ export interface RouteProblem {
 }
 
 /** A problem whose start is given in monotonic time. */
-interface Verdict extends Omit<RouteProblem, "since"> {
+interface Diagnosis extends Omit<RouteProblem, "since"> {
 	readonly sinceMs: number;
 }
 
@@ -77,7 +77,7 @@ export class RouteFailure {
 	/** When a visitor last got an error, and when one was last left without a response. */
 	#errorAtMs = -Infinity;
 	#unansweredAtMs = -Infinity;
-	#verdict: (Verdict & RouteProblem) | undefined;
+	#diagnosis: (Diagnosis & RouteProblem) | undefined;
 	#failingClients: readonly string[] | undefined;
 
 	constructor(logged: LoggedFailures) {
@@ -86,7 +86,7 @@ export class RouteFailure {
 
 	/** The current problem, or undefined while the route works. The same object is returned until the problem changes. */
 	get problem(): RouteProblem | undefined {
-		return this.#verdict;
+		return this.#diagnosis;
 	}
 
 	/**
@@ -99,7 +99,7 @@ export class RouteFailure {
 
 	/** Whether the route has a problem or a lasting streak of failures, in which case new instances need a probe. */
 	get isSuspect(): boolean {
-		return this.#verdict !== undefined || this.#streak?.hasLasted === true;
+		return this.#diagnosis !== undefined || this.#streak?.hasLasted === true;
 	}
 
 	/** Whether most of the current failures come from the forward auth service. */
@@ -122,8 +122,8 @@ export class RouteFailure {
 		// A streak that is no problem yet outlives successes, because on a quiet route they come between all failures.
 		const streak = this.#streak;
 		const hasRecovered = streak?.hasRecovered(nowMs) ?? visits.succeeded > 0;
-		const isOver = this.#verdict?.evidence === "counts" ? hasRecovered : nowMs - (streak?.lastMs ?? 0) > gapMsMax;
-		if (isOver && this.#verdict?.evidence === "counts" && !this.#verdict.isDown) this.#warningEndedMs = nowMs;
+		const isOver = this.#diagnosis?.evidence === "counts" ? hasRecovered : nowMs - (streak?.lastMs ?? 0) > gapMsMax;
+		if (isOver && this.#diagnosis?.evidence === "counts" && !this.#diagnosis.isDown) this.#warningEndedMs = nowMs;
 		if (isOver) this.#streak = undefined;
 		if (hasRecovered) this.#failingClients = undefined;
 	}
@@ -135,7 +135,7 @@ export class RouteFailure {
 
 		const shareMin = streak.isMostly("possibleLongPolls") ? longPollShareMin : failedShareMin;
 		const isEnough = streak.failedShare >= shareMin && streak.isBeyondChance;
-		return this.#verdict?.evidence === "counts" || isEnough ? streak : undefined;
+		return this.#diagnosis?.evidence === "counts" || isEnough ? streak : undefined;
 	}
 
 	#updateFailingClients(nowMs: number): void {
@@ -155,7 +155,7 @@ export class RouteFailure {
 		}
 		this.#updateFailingClients(nowMs);
 
-		const previous = this.#verdict;
+		const previous = this.#diagnosis;
 		const next = this.#diagnose(probes, nowMs);
 		if (next?.text === previous?.text && next?.isDown === previous?.isDown) return;
 
@@ -164,7 +164,7 @@ export class RouteFailure {
 		const continues = previous !== undefined && (previous.isDown || !next?.isDown);
 		const toWallTime = (monotonicMs: number) => new Date(clock.nowMs() - nowMs + monotonicMs).toISOString();
 		const since = continues ? previous.since : toWallTime(next?.sinceMs ?? 0);
-		this.#verdict = next && { ...next, since };
+		this.#diagnosis = next && { ...next, since };
 	}
 
 	/**
@@ -177,39 +177,41 @@ export class RouteFailure {
 		if (streak === undefined || isForwardAuthFailure(streak)) return false;
 		if (probes.state !== "works" && probes.state !== "responds") return false;
 
-		return this.#verdict?.evidence === "probes" || probes.sinceMs > streak.lastMs;
+		return this.#diagnosis?.evidence === "probes" || probes.sinceMs > streak.lastMs;
 	}
 
-	/** Returns the route's current problem, if any. While the evidence is not conclusive, the previous verdict stays. */
-	#diagnose(probes: ProbeFindings, nowMs: number): Verdict | undefined {
+	/**
+	 * Returns the route's current problem, if any. While the evidence is not conclusive, the previous diagnosis stays.
+	 */
+	#diagnose(probes: ProbeFindings, nowMs: number): Diagnosis | undefined {
 		const hasLasted = ({ sinceMs }: FailingProbes) => nowMs - sinceMs >= probesFailMs;
 		const streak = this.#seriousStreak(nowMs);
 
-		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes, nowMs) : this.#verdict;
+		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes, nowMs) : this.#diagnosis;
 
 		// Probes bypass forward auth, so their success says nothing about it.
 		if (streak && isForwardAuthFailure(streak)) return this.#diagnoseStreak(streak, "off", nowMs);
 
 		if (probes.state === "unknown") {
-			const hasRecovered = this.#verdict?.evidence === "counts" && streak === undefined;
-			return hasRecovered ? undefined : this.#verdict;
+			const hasRecovered = this.#diagnosis?.evidence === "counts" && streak === undefined;
+			return hasRecovered ? undefined : this.#diagnosis;
 		}
 
-		const streakVerdict = streak && this.#diagnoseStreak(streak, probes.state, nowMs);
+		const streakDiagnosis = streak && this.#diagnoseStreak(streak, probes.state, nowMs);
 		const failing = "failing" in probes ? probes.failing : undefined;
-		if (streakVerdict?.isDown || failing === undefined || !hasLasted(failing)) return streakVerdict;
+		if (streakDiagnosis?.isDown || failing === undefined || !hasLasted(failing)) return streakDiagnosis;
 
 		return { evidence: "instance", isDown: false, ...failing };
 	}
 
 	/** Reports the route as down if its visitors fail as the probes do, and otherwise warns. */
-	#judgeFailingProbes(probes: FailingEverywhere, nowMs: number): Verdict {
+	#judgeFailingProbes(probes: FailingEverywhere, nowMs: number): Diagnosis {
 		const { text, sinceMs } = probes;
 
 		if (this.#doVisitorsFail(probes)) {
 			// If a warning turns into an outage, the outage starts with the latest requests, and not with the first failed
 			// probe.
-			const wasWarning = this.#verdict?.isDown === false;
+			const wasWarning = this.#diagnosis?.isDown === false;
 			const downSinceMs = wasWarning ? Math.max(sinceMs, this.#recent.since(sinceMs).lastMs) : sinceMs;
 			return { evidence: "probes", isDown: true, text, sinceMs: downSinceMs };
 		}
@@ -222,8 +224,8 @@ export class RouteFailure {
 
 	/** Returns whether the visitors' requests show the outage that the probes suggest. */
 	#doVisitorsFail({ sinceMs, isHanging }: FailingEverywhere): boolean {
-		const wasDown = this.#verdict?.isDown === true;
-		const wasWarning = this.#verdict?.evidence === "probes" && !wasDown;
+		const wasDown = this.#diagnosis?.isDown === true;
+		const wasWarning = this.#diagnosis?.evidence === "probes" && !wasDown;
 
 		// One client's errors on other pages must outweigh the earlier successes, because the probe may always have failed.
 		const { clients, isFrontPage } = this.#logged;
@@ -237,7 +239,7 @@ export class RouteFailure {
 		const failedAtMs = Math.max(this.#errorAtMs, isHanging ? this.#unansweredAtMs : -Infinity);
 		if (!wasDown && failedAtMs < failedSinceMs) return false;
 
-		// It takes clearer numbers to change a verdict than to reach the first one, so that the verdict does not flap.
+		// It takes clearer numbers to change a diagnosis than to reach the first one, so that the diagnosis does not flap.
 		let mostSucceed = succeeded > lost;
 		if (wasDown) mostSucceed = succeeded >= 5 && succeeded > 3 * lost;
 		else if (wasWarning && succeeded > 0) mostSucceed ||= lost < 3;
@@ -252,9 +254,9 @@ export class RouteFailure {
 		return frontPageClients > 0 && assets * lost >= succeeded;
 	}
 
-	#diagnoseStreak(streak: FailureStreak, probe: "works" | "responds" | "off", nowMs: number): Verdict | undefined {
+	#diagnoseStreak(streak: FailureStreak, probe: "works" | "responds" | "off", nowMs: number): Diagnosis | undefined {
 		const { startMs, lastMs, doMostFail } = streak;
-		const previous = this.#verdict?.evidence === "counts" ? this.#verdict : undefined;
+		const previous = this.#diagnosis?.evidence === "counts" ? this.#diagnosis : undefined;
 		const hasSeveralClients = streak.clients.length >= failingClientsMin;
 
 		// A probe that works is a success too. And anyone can give up on purpose, so that alone is no outage.

@@ -33,18 +33,18 @@ const busy: Visitors = [20, 110, "/item"];
 const quiet: Visitors = [2, 40_000, "/"];
 const scanner: Visitors = [1, 310, "/old.php"];
 
-type Verdict = SimulatedSite["verdict"];
+type RouteStatus = SimulatedSite["status"];
 
 interface Scenario {
 	readonly visitors: readonly Visitors[];
 	readonly healthy: Application;
-	/** The broken twin of the application, and the verdict that a person would give it. */
-	readonly broken: readonly [Application, Verdict];
+	/** The broken twin of the application, and the status that a person would give it. */
+	readonly broken: readonly [Application, RouteStatus];
 	readonly replicas?: number;
 	readonly options?: RouteOptions;
 	/** How long the visitors wait for a response; a minute by default. */
 	readonly patienceMs?: number;
-	/** The time within which the verdict must be reached; 30 seconds by default. */
+	/** The time within which the status must be reached; 30 seconds by default. */
 	readonly seconds?: number;
 }
 
@@ -258,29 +258,29 @@ const ejections = (site: SimulatedSite) => site.events.filter(({ Kind }) => Kind
 
 describe.each(Object.entries(scenarios))(
 	"%s",
-	(_, { visitors, healthy, broken: [broken, verdict], replicas = 1, options, patienceMs, seconds = 30 }) => {
-		it(`is all right, becomes "${verdict}" within ${seconds} s, and ends only with a success`, async () => {
+	(_, { visitors, healthy, broken: [broken, status], replicas = 1, options, patienceMs, seconds = 30 }) => {
+		it(`is all right, becomes "${status}" within ${seconds} s, and ends only with a success`, async () => {
 			const site = new SimulatedSite(healthy, replicas, options);
 			const stop = startVisitors(site, visitors, patienceMs);
 
 			await site.run(119);
-			expect([site.verdicts, ejections(site)]).toEqual([[], 0]);
+			expect([site.statusChanges, ejections(site)]).toEqual([[], 0]);
 
 			site.application = broken;
 			const untilVisitMs = Math.min(...visitors.map(([, everyMs]) => everyMs - (119_000 % everyMs)));
-			await site.run(untilVisitMs / 1_000 + (verdict === "ejected" ? 10 : seconds));
-			expect(site.verdict).toBe(verdict);
+			await site.run(untilVisitMs / 1_000 + (status === "ejected" ? 10 : seconds));
+			expect(site.status).toBe(status);
 
-			if (verdict !== "ejected") {
+			if (status !== "ejected") {
 				stop();
 				await site.run(600);
-				expect(site.verdicts.map((each) => each.verdict)).toEqual([verdict]);
+				expect(site.statusChanges.map((each) => each.status)).toEqual([status]);
 				startVisitors(site, visitors, patienceMs);
 			}
 
 			site.application = healthy;
 			await site.run(Math.max(120, seconds));
-			expect(site.verdict).toBe("all right");
+			expect(site.status).toBe("all right");
 		});
 	},
 );
@@ -299,7 +299,7 @@ describe("a route", () => {
 
 		site.application = api;
 		await site.run(20);
-		expect(site.verdict).toBe("all right");
+		expect(site.status).toBe("all right");
 	});
 
 	it("does not recover by the 404 of its front page, but by a success", async () => {
@@ -309,12 +309,12 @@ describe("a route", () => {
 		stop();
 		startVisitors(site, [quiet]);
 		await site.run(240);
-		expect(site.verdicts.map((each) => each.verdict)).toEqual(["down"]);
+		expect(site.statusChanges.map((each) => each.status)).toEqual(["down"]);
 
 		site.application = api;
 		site.visit("ada", "/v1");
 		await site.run(10);
-		expect(site.verdict).toBe("all right");
+		expect(site.status).toBe("all right");
 	});
 
 	it("has a warning with current figures and the path while a tenth of its requests fail", async () => {
@@ -330,7 +330,7 @@ describe("a route", () => {
 
 		stop();
 		await site.run(15);
-		expect(site.verdicts.map((each) => each.verdict)).toEqual(["warning", "all right"]);
+		expect(site.statusChanges.map((each) => each.status)).toEqual(["warning", "all right"]);
 	});
 
 	it("learns from a relapse that its users come only now and then", async () => {
@@ -343,7 +343,7 @@ describe("a route", () => {
 			await site.run(240);
 		}
 
-		expect(site.verdicts.map((each) => each.verdict)).toEqual(["warning", "all right", "warning"]);
+		expect(site.statusChanges.map((each) => each.status)).toEqual(["warning", "all right", "warning"]);
 	});
 
 	it("has no warning for long polls with a path for each client", async () => {
@@ -352,7 +352,7 @@ describe("a route", () => {
 		site.every(6_000, (round) => site.visit(`tab ${round % 5}`, `/poll/${round % 5}`, 30_000));
 		await site.run(300);
 
-		expect(site.verdicts).toEqual([]);
+		expect(site.statusChanges).toEqual([]);
 	});
 
 	it("keeps one warning while a monitor succeeds between rare failed visits", async () => {
@@ -363,7 +363,7 @@ describe("a route", () => {
 		]);
 		await site.run(1_800);
 
-		expect(site.verdicts.map((each) => each.verdict)).toEqual(["warning"]);
+		expect(site.statusChanges.map((each) => each.status)).toEqual(["warning"]);
 	});
 
 	it.each([20, 33, 45, 46, 47, 70])("has no ejection if all replicas recover together after %d s", async (seconds) => {
@@ -373,7 +373,7 @@ describe("a route", () => {
 		site.application = app(ok);
 		await site.run(60);
 
-		expect([site.verdict, ejections(site)]).toEqual(["all right", 0]);
+		expect([site.status, ejections(site)]).toEqual(["all right", 0]);
 	});
 
 	it("is not reported for a restart", async () => {
@@ -383,7 +383,7 @@ describe("a route", () => {
 		site.application = app(ok);
 		await site.run(30);
 
-		expect(site.verdicts).toEqual([]);
+		expect(site.statusChanges).toEqual([]);
 	});
 
 	it("gets a warning if its only caller has failed for five minutes, which a new version ends", async () => {
@@ -395,7 +395,7 @@ describe("a route", () => {
 
 		site.replaceInstances();
 		await site.run(10);
-		expect(site.verdict).toBe("all right");
+		expect(site.status).toBe("all right");
 	});
 
 	it("names a client that is too few for a problem, until a request succeeds", async () => {
@@ -407,7 +407,7 @@ describe("a route", () => {
 		await site.run(20);
 		stop();
 		await site.run(600);
-		expect([site.verdicts, site.failingClients?.length]).toEqual([[], 1]);
+		expect([site.statusChanges, site.failingClients?.length]).toEqual([[], 1]);
 
 		site.visit("ada", "/");
 		await site.run(10);
@@ -419,7 +419,7 @@ describe("a route", () => {
 		startVisitors(site, [[5, 2_000, "/"], scanner]);
 		site.login = (client) => (client === "1.0" ? 500 : 302);
 		await site.run(120);
-		expect(site.verdicts).toEqual([]);
+		expect(site.statusChanges).toEqual([]);
 
 		site.login = () => 503;
 		await site.run(30);
@@ -427,7 +427,7 @@ describe("a route", () => {
 
 		site.login = () => 302;
 		await site.run(10);
-		expect(site.verdict).toBe("all right");
+		expect(site.status).toBe("all right");
 	});
 });
 
@@ -439,13 +439,13 @@ describe("a probe that fails because the application needs a login header", () =
 		site.visit("ada", "/report");
 		await site.run(600);
 
-		expect(site.verdicts.map(({ verdict }) => verdict)).toEqual(["warning"]);
+		expect(site.statusChanges.map(({ status }) => status)).toEqual(["warning"]);
 		expect(site.problem?.text).toContain("ROUTE_PROBE");
 
 		site.application = app(error);
 		startVisitors(site, [[1, 5_000, "/report"]]);
 		await site.run(30);
-		expect(site.verdict).toBe("down");
+		expect(site.status).toBe("down");
 	});
 
 	it("is only a warning after one user has met a broken page", async () => {
@@ -456,7 +456,7 @@ describe("a probe that fails because the application needs a login header", () =
 		for (let retry = 0; retry < 3; retry++) site.visit("ada", "/bug");
 		await site.run(600);
 
-		expect(site.verdicts.map(({ verdict }) => verdict)).toEqual(["warning"]);
+		expect(site.statusChanges.map(({ status }) => status)).toEqual(["warning"]);
 	});
 
 	it("does not hide a hang", async () => {
@@ -506,7 +506,7 @@ describe("a visitor who leaves", () => {
 		startVisitors(site, [[5, succeedsEveryMs, "/item"]]);
 		await site.run(1_200);
 
-		expect(site.verdicts).toEqual([]);
+		expect(site.statusChanges).toEqual([]);
 	});
 
 	const slowPage = { "/slow": { status: 200, ms: 50_000 } };
@@ -524,7 +524,7 @@ describe("a visitor who leaves", () => {
 
 			for (const site of [inStep, alone]) {
 				await site.run(60);
-				expect([site.verdicts.filter(({ verdict }) => verdict === "down"), ejections(site)]).toEqual([[], 0]);
+				expect([site.statusChanges.filter(({ status }) => status === "down"), ejections(site)]).toEqual([[], 0]);
 			}
 		});
 	});
@@ -536,7 +536,7 @@ describe("an instance", () => {
 		startVisitors(site, [[clients, 110, "/item"]], 10_000);
 		await site.run(10);
 
-		expect([site.verdict, ejections(site)]).toEqual(["ejected", 1]);
+		expect([site.status, ejections(site)]).toEqual(["ejected", 1]);
 	});
 
 	it.each([0.05, 1, 60])(
@@ -545,12 +545,12 @@ describe("an instance", () => {
 			const site = new SimulatedSite(firstIs(app(error), app(ok)), 3);
 			startVisitors(site, [[20, 1_000 / rate, "/item"]]);
 			await site.run(100);
-			expect([site.verdict, ejections(site)]).toEqual(["ejected", 1]);
+			expect([site.status, ejections(site)]).toEqual(["ejected", 1]);
 			expect(site.failures).toBeLessThanOrEqual(3);
 
 			site.application = app(ok);
 			await site.run(61);
-			expect(site.verdict).toBe("all right");
+			expect(site.status).toBe("all right");
 		},
 	);
 
@@ -563,11 +563,11 @@ describe("an instance", () => {
 		await site.run(2);
 		site.application = firstIs(later, app(ok));
 		await site.run(100);
-		expect([site.verdict, ejections(site)]).toEqual(["ejected", 1]);
+		expect([site.status, ejections(site)]).toEqual(["ejected", 1]);
 
 		site.application = app(ok);
 		await site.run(75);
-		expect(site.verdict).toBe("all right");
+		expect(site.status).toBe("all right");
 	});
 
 	it.each<[string, Application]>([

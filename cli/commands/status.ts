@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { DiscoError } from "../../lib/errors.ts";
 import { outputWidth } from "../../lib/terminal/wrap.ts";
-import type { Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus } from "../../protocol/api/index.ts";
 import { fetchStatus } from "../../status/client/fetch-status.ts";
 import { listFindings } from "../../status/text/finding.ts";
 import { findingsToJson } from "../../status/text/report.ts";
@@ -63,16 +63,16 @@ critical or the agent cannot be queried.`,
 	},
 });
 
-function formatStatus(verdict: Verdict, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
-	if (!json) return formatClusterStatus(verdict, { width: outputWidth(io), nowMs: Date.now() });
+function formatStatus(report: ClusterStatus, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
+	if (!json) return formatClusterStatus(report, { width: outputWidth(io), nowMs: Date.now() });
 
-	const { Status, Headline, Overview, Unchecked, Problems } = verdict;
+	const { Status, Headline, Overview, Unchecked, Problems } = report;
 	const overviewFields = Overview && { ...Overview, Unchecked };
 	return jsonText({
 		Status: statusNames[Status],
 		Headline,
 		...overviewFields,
-		Findings: findingsToJson(listFindings(verdict)),
+		Findings: findingsToJson(listFindings(report)),
 		Problems,
 	});
 }

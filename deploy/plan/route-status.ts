@@ -1,5 +1,5 @@
-/** Reduces the verdict of `disco status` to the part that a deployment needs. Does no I/O. */
-import type { MergedRoute, Verdict } from "../../protocol/api/index.ts";
+/** Reduces the result of `disco status` to the part that a deployment needs. Does no I/O. */
+import type { ClusterStatus, MergedRoute } from "../../protocol/api/index.ts";
 import { hasLeader, mayHideRoutes } from "../../status/unknown-facts.ts";
 
 export interface StatusRoute extends Pick<MergedRoute, "Address" | "Service" | "Project" | "Cause" | "Total"> {
@@ -19,8 +19,8 @@ export interface RouteStatus {
 
 export const unknownStatus: RouteStatus = { routes: [], isKnown: false, isTruncated: false };
 
-export function toRouteStatus(verdict: Verdict): RouteStatus {
-	const { Problems, Counts, Routes = [], Balancers = [] } = verdict;
+export function toRouteStatus(status: ClusterStatus): RouteStatus {
+	const { Problems, Counts, Routes = [], Balancers = [] } = status;
 	const failures = new Set(Problems.map(({ Code, Subject }) => `${Code} ${Subject.Name}`));
 
 	const routes = Routes.map(({ Address, Service, Project, Cause, Total, Instances, State, Problems: [reason] }) => {
@@ -37,7 +37,7 @@ export function toRouteStatus(verdict: Verdict): RouteStatus {
 		Balancers.length === 0 && !(Counts["balancer-missing"] || Counts["routes-unknown"] || Counts.starting);
 	return {
 		routes,
-		isKnown: hasLeader(verdict) && (needsNoBalancer || !mayHideRoutes(verdict)),
+		isKnown: hasLeader(status) && (needsNoBalancer || !mayHideRoutes(status)),
 		isTruncated: Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0),
 	};
 }

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { apiWithIdentity } from "../../agent/config/identity.ts";
 import { loadAgentConfig } from "../../agent/config/index.ts";
-import { ConsumerLog } from "../../agent/datacenter/tools/tool-log.ts";
+import { ToolLog } from "../../agent/datacenter/tools/tool-log.ts";
 import type { Identity } from "../../agent/enrollment/identity/index.ts";
 import { visitorAddress } from "../../agent/http/handler/visitors.ts";
 import { createCrossSiteGuard } from "../../agent/http/server/cross-site-guard.ts";
@@ -47,7 +47,7 @@ function mayRunScripts(host: string): boolean {
 }
 
 function sharesClock(address: string): boolean {
-	const log = new ConsumerLog(new FakeClock(), "n1");
+	const log = new ToolLog(new FakeClock(), "n1");
 	const steps = [{ Name: "render", StartUs: 5, EndUs: 6 }] as const;
 	const change = { Service: "web", Instance: "", Target: "", Since: 1, Index: 2, Steps: steps };
 	const tool = { Name: "t", ID: "7", Host: "h", Version: "", StartedAt: "", Ready: true, Summary: "", Files: [] };

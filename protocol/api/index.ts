@@ -84,13 +84,13 @@ export type {
 } from "./prepared-query.ts";
 export {
 	balancerCodes,
+	type ClusterStatus,
 	type NotifyResult,
 	type Problem,
 	type ProblemCode,
 	problemCodes,
+	type StatusOverview,
 	unknownCodes,
-	type Verdict,
-	type VerdictOverview,
 } from "./problems.ts";
 export type {
 	AgentCheckRegistration,

@@ -104,7 +104,7 @@ interface ReadyCount {
 }
 
 /** The status of a datacenter with all its problems, as `/v1/disco/verdict` returns it. */
-export interface Verdict {
+export interface ClusterStatus {
 	/** `unknown` means that no problem was found, but something could not be read. */
 	readonly Status: "ok" | "unknown" | "warning" | "failure";
 	/** One sentence about the worst kinds of problems, without a full stop. */
@@ -116,7 +116,7 @@ export interface Verdict {
 	/** The things that cannot be checked from this machine. They are not failures. */
 	readonly Unchecked: readonly string[];
 	/** Absent if the token may not read the agent, and for other datacenters. */
-	readonly Overview?: VerdictOverview;
+	readonly Overview?: StatusOverview;
 	/** The routes of all balancers. Present only with `?routes`. */
 	readonly Routes?: readonly MergedRoute[];
 	/** The balancers that are reporting. Present only with `?routes`. */
@@ -129,7 +129,7 @@ export interface Verdict {
 }
 
 /** The figures that `disco status` prints below the problems. */
-export interface VerdictOverview {
+export interface StatusOverview {
 	readonly Node: string;
 	readonly Datacenter: string;
 	readonly Revision: string;

@@ -6,7 +6,7 @@ import { isAbsolute, join } from "node:path";
 import { dockerVersion, findProgram, toolsDir, toolsPath } from "../../test/support/tools.ts";
 import { type LanePlan, logOf, runLane } from "./lane.ts";
 import { endAll, run } from "./processes.ts";
-import { type FileResult, judge, type Verdict } from "./results.ts";
+import { type FileResult, judge, type Outcome } from "./results.ts";
 import { filesOf, type Lane, readSuites, testFiles } from "./suites.ts";
 import { storeTimes } from "./times.ts";
 
@@ -37,7 +37,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
 
 const logs = mkdtempSync(join(tmpdir(), "disco-test-"));
 const existing = testFiles();
-const verdicts: Verdict[] = [];
+const outcomes: Outcome[] = [];
 const results: FileResult[] = [];
 
 const selectedFiles = (lane: Lane) =>
@@ -54,9 +54,9 @@ function stopwatch(): () => string {
 	return () => `${seconds(performance.now() - startMs)} s, ${seconds(cpuMs() - usedMs)} CPU seconds on this machine`;
 }
 
-function report(what: string, verdict: Verdict, time: string, output: () => string): void {
-	verdicts.push(verdict);
-	const { passed, failures } = verdict;
+function report(what: string, outcome: Outcome, time: string, output: () => string): void {
+	outcomes.push(outcome);
+	const { passed, failures } = outcome;
 	console.log(`${failures.length === 0 ? "ok  " : "FAIL"}  ${what} (${passed} passed; ${time})`);
 	if (failures.length > 0) console.log(output());
 }
@@ -87,7 +87,7 @@ function checkNeeds(lanes: readonly Lane[]): boolean {
 		.filter((need) => !isAvailable(need))
 		.map((need) => (need === "root" ? "this suite needs root" : `${need} is missing; install it with npm run tools`));
 
-	verdicts.push({ passed: 0, failures, skipped: [] });
+	outcomes.push({ passed: 0, failures, skipped: [] });
 	return failures.length === 0;
 }
 
@@ -96,8 +96,8 @@ async function runStep(what: string, command: readonly string[]): Promise<boolea
 	const time = stopwatch();
 	const log = join(logs, `${what}.log`);
 	const hasPassed = (await run(command, log)) === 0;
-	const verdict = { passed: Number(hasPassed), failures: hasPassed ? [] : [what], skipped: [] };
-	report(what, verdict, time(), () => readFileSync(log, "utf8"));
+	const outcome = { passed: Number(hasPassed), failures: hasPassed ? [] : [what], skipped: [] };
+	report(what, outcome, time(), () => readFileSync(log, "utf8"));
 	return hasPassed;
 }
 
@@ -133,16 +133,16 @@ async function runStage(lanes: readonly Lane[]): Promise<void> {
 
 	// Wait for all lanes, even if one fails to start, so that each stops its Docker engine.
 	for (const each of await Promise.allSettled(runs))
-		if (each.status === "rejected") verdicts.push({ passed: 0, failures: [String(each.reason)], skipped: [] });
+		if (each.status === "rejected") outcomes.push({ passed: 0, failures: [String(each.reason)], skipped: [] });
 }
 
 function summarize(time: string): void {
-	const passed = verdicts.reduce((sum, each) => sum + each.passed, 0);
+	const passed = outcomes.reduce((sum, each) => sum + each.passed, 0);
 	const failures = [
-		...verdicts.flatMap((each) => each.failures),
+		...outcomes.flatMap((each) => each.failures),
 		...(isInterrupted ? ["the run was interrupted"] : []),
 	];
-	const skipped = verdicts.flatMap((each) => each.skipped);
+	const skipped = outcomes.flatMap((each) => each.skipped);
 
 	if (results.length === 0 && failures.length === 0) failures.push("no test file was chosen");
 	if (process.env["DISCO_STORE_TIMES"]) storeTimes(results);

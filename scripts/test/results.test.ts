@@ -9,8 +9,8 @@ const run = (result: Partial<FileResult>, exitCode = 0) => ({
 });
 
 it("counts passed tests and permitted skips", () => {
-	const verdict = judge(run({ tests: [test("passed"), test("skipped")] }), true);
-	expect(verdict).toEqual({ passed: 1, failures: [], skipped: ["a.test.ts > t"] });
+	const outcome = judge(run({ tests: [test("passed"), test("skipped")] }), true);
+	expect(outcome).toEqual({ passed: 1, failures: [], skipped: ["a.test.ts > t"] });
 });
 
 it.each([

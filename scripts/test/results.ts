@@ -13,7 +13,7 @@ export interface FileResult {
 	}[];
 }
 
-export interface Verdict {
+export interface Outcome {
 	readonly passed: number;
 	/** One line for each failure. */
 	readonly failures: readonly string[];
@@ -28,7 +28,7 @@ export interface LaneRun {
 }
 
 /** Counts the tests of a lane. Everything other than a passed test and a permitted skip is a failure. */
-export function judge({ files, results, exitCode }: LaneRun, maySkip: boolean): Verdict {
+export function judge({ files, results, exitCode }: LaneRun, maySkip: boolean): Outcome {
 	let passed = 0;
 	const failures: string[] = [];
 	const skipped: string[] = [];

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client, VerdictOptions } from "../../client/index.ts";
-import type { Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus } from "../../protocol/api/index.ts";
 
 /**
  * Slightly longer than the 7 s after which the agent gives up on the servers, so that the agent's own response arrives
@@ -12,15 +12,15 @@ const settleMsMax = 4_000;
 const pauseMs = 200;
 
 /**
- * Reads the agent's verdict: the cluster's overall status and its problems. If nothing has failed but some reports are
- * still pending, it waits briefly for them, so that scripts do not have to retry.
+ * Reads the cluster's overall status and its problems. If nothing has failed but some reports are still pending, it
+ * waits briefly for them, so that scripts do not have to retry.
  */
-export async function readVerdict(client: Client, options: VerdictOptions): Promise<Verdict> {
+export async function readStatus(client: Client, options: VerdictOptions): Promise<ClusterStatus> {
 	const deadlineMs = performance.now() + settleMsMax;
 	for (;;) {
-		const verdict = await client.status.verdict({ ...options, timeoutMs: requestTimeoutMs });
-		const isPending = verdict.Problems.some(({ Code }) => Code === "starting" || Code === "route-missing");
-		if (!isPending || verdict.Status === "failure" || performance.now() >= deadlineMs) return verdict;
+		const status = await client.status.verdict({ ...options, timeoutMs: requestTimeoutMs });
+		const isPending = status.Problems.some(({ Code }) => Code === "starting" || Code === "route-missing");
+		if (!isPending || status.Status === "failure" || performance.now() >= deadlineMs) return status;
 		await pause(pauseMs);
 	}
 }

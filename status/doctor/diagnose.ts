@@ -1,5 +1,5 @@
 import type { Client } from "../../client/index.ts";
-import type { Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus } from "../../protocol/api/index.ts";
 import { describeFailedQuery, fetchStatus } from "../client/fetch-status.ts";
 import { compareProblems } from "../finding.ts";
 import { type Finding, listFindings } from "../text/finding.ts";
@@ -25,7 +25,7 @@ export async function diagnose(client: Client, options: DoctorOptions): Promise<
 	}
 }
 
-export function addLocalChecks(status: Verdict, facts: LocalFacts, nowMs: number): Diagnosis {
+export function addLocalChecks(status: ClusterStatus, facts: LocalFacts, nowMs: number): Diagnosis {
 	const Problems = [...status.Problems, ...findLocalProblems(facts, nowMs)].sort(compareProblems);
 	return { findings: listFindings({ Problems }), unchecked: [...status.Unchecked, ...facts.unchecked] };
 }

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { HealthCheck } from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
-import { buildVerdict } from "../status.ts";
+import { buildStatus } from "../status.ts";
 import { healthy, member, server, serverMember } from "../testing/facts.ts";
 import { formatFindings } from "../text/report.ts";
 import { formatClusterStatus } from "../text/text.ts";
@@ -21,7 +21,7 @@ const healthyLocally = {
 
 function findings(facts: Facts & Partial<LocalFacts>, atMs: number) {
 	const local = { ...healthyLocally, ...facts, services: [], clocks: [], certificates: [], unanswered: [] };
-	return addLocalChecks(buildVerdict(facts, atMs), local, atMs).findings;
+	return addLocalChecks(buildStatus(facts, atMs), local, atMs).findings;
 }
 
 const etcd = {
@@ -314,10 +314,10 @@ it.each<[string, Partial<Facts>]>([
 
 const renderReport = (change: Partial<Facts>) => {
 	const facts = { ...healthy, ...change };
-	return formatClusterStatus(buildVerdict(facts, nowMs), { width: 80, nowMs });
+	return formatClusterStatus(buildStatus(facts, nowMs), { width: 80, nowMs });
 };
 
-it("prints the verdict first, and one line for each service that is not healthy", () => {
+it("prints the status first, and one line for each service that is not healthy", () => {
 	const summary = (Name: string, InstanceCount: number, InstancesCritical: number, Reason: string) => {
 		const ChangedAt = new Date(nowMs - 720_000).toISOString();
 		return {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import type { MergedRoute, Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus, MergedRoute } from "../../protocol/api/index.ts";
 import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
 import {
 	type Incident,
@@ -38,7 +38,7 @@ const relapseMs = { down: 60_000, degraded: 300_000 };
 /** A balancer may report a success this long after it, so only a later one shows a break in an outage. */
 const servedDelayMs = 10_000;
 
-/** The maximum number of writes per verdict. */
+/** The maximum number of writes for each status report. */
 const writesMax = 50;
 /** The maximum number of ejected instances, and of balancers, that an incident lists. */
 const namesMax = 10;
@@ -55,8 +55,8 @@ export interface IncidentWrite {
 
 interface RouteHistory {
 	/**
-	 * Since when the verdicts have disagreed with the stored record: they show an incident that is not stored yet, or no
-	 * longer show one that is.
+	 * Since when the status reports have disagreed with the stored record: they show an incident that is not stored yet,
+	 * or no longer show one that is.
 	 */
 	differsSinceMs?: number | undefined;
 	/** When the route was last seen degraded. An outage began later, even if its instances were already failing. */
@@ -71,9 +71,9 @@ interface RouteHistory {
 }
 
 /**
- * Decides from a series of verdicts (status reports) when route incidents begin, change and end. Each open incident is
- * stored in one key. An incident ends in two steps: first it gets an `EndedAt` time, and if the problem does not return
- * soon, it is closed by deleting its key.
+ * Decides from a series of status reports when route incidents begin, change and end. Each open incident is stored in
+ * one key. An incident ends in two steps: first it gets an `EndedAt` time, and if the problem does not return soon, it
+ * is closed by deleting its key.
  */
 export class IncidentLog {
 	readonly #histories = new BoundedMap<string, RouteHistory>({ entriesMax: 4 * incidentsMax });
@@ -84,8 +84,8 @@ export class IncidentLog {
 	 * Returns the writes that are due, given the incidents that are currently stored (`recorded`). A write that fails is
 	 * returned again by the next call, because `recorded` has not changed.
 	 */
-	update(verdict: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number): readonly IncidentWrite[] {
-		const current = currentIncidents(verdict, recorded, nowMs);
+	update(status: ClusterStatus, recorded: ReadonlyMap<string, Incident>, nowMs: number): readonly IncidentWrite[] {
+		const current = currentIncidents(status, recorded, nowMs);
 		const writes: IncidentWrite[] = [];
 		const seen = new Set<RouteHistory>();
 
@@ -96,14 +96,14 @@ export class IncidentLog {
 			if (route?.State === "degraded") history.degradedMs = nowMs;
 
 			const isOver = stored !== undefined && isIncidentOver(stored, route);
-			const differsFromStored = stored === undefined || (isOver && !mayHideRoutes(verdict));
+			const differsFromStored = stored === undefined || (isOver && !mayHideRoutes(status));
 			history.differsSinceMs = differsFromStored ? (history.differsSinceMs ?? nowMs) : undefined;
 			seen.add(history);
 			if (writes.length >= writesMax) continue;
 
 			const write: Omit<IncidentWrite, "key"> | undefined = isOver
-				? endIncident(stored, history, () => mayStillExist(key, verdict), nowMs)
-				: recordProblem(route, stored, verdict, history, nowMs);
+				? endIncident(stored, history, () => mayStillExist(key, status), nowMs)
+				: recordProblem(route, stored, status, history, nowMs);
 			if (write === undefined) continue;
 
 			history.writtenMs = nowMs;
@@ -139,7 +139,7 @@ export class IncidentLog {
  * Returns the routes that have an incident, by key. A route whose incident is not recorded yet is included only while
  * there are fewer than `incidentsMax` incidents.
  */
-function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number) {
+function currentIncidents({ Routes = [] }: ClusterStatus, recorded: ReadonlyMap<string, Incident>, nowMs: number) {
 	const current = new Map<string, MergedRoute>();
 	let freeSlots = incidentsMax - recorded.size;
 
@@ -175,16 +175,16 @@ function isMilder(route: MergedRoute, stored: Incident): boolean {
 function recordProblem(
 	route: MergedRoute | undefined,
 	stored: Incident | undefined,
-	verdict: Verdict,
+	status: ClusterStatus,
 	history: RouteHistory,
 	nowMs: number,
 ): Omit<IncidentWrite, "key"> | undefined {
 	if (route === undefined || route.IsUnconfirmed) return undefined;
 
-	const observed = buildIncident(route, verdict, history.differsSinceMs ?? nowMs, history.degradedMs);
+	const observed = buildIncident(route, status, history.differsSinceMs ?? nowMs, history.degradedMs);
 	if (stored === undefined) return beginIncident(observed, history, nowMs);
 
-	// A short break can fall between two verdicts.
+	// A short break can fall between two status reports.
 	const hasServed = Date.parse(route.ServedAt ?? "") > Date.parse(stored.Since) + servedDelayMs;
 	// Clients that ignore a bad certificate are served throughout.
 	const isOutage = stored.State === "down" && stored.Cause !== "certificate" && stored.EndedAt === undefined;
@@ -194,14 +194,19 @@ function recordProblem(
 }
 
 /** Returns whether a route may still exist. A balancer with very many routes omits the healthy ones from its report. */
-function mayStillExist(key: string, { Routes = [], Balancers = [] }: Verdict): boolean {
+function mayStillExist(key: string, { Routes = [], Balancers = [] }: ClusterStatus): boolean {
 	return (
 		Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) ||
 		Routes.some((route) => route.State !== "refused" && incidentKey(route) === key)
 	);
 }
 
-function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: number, degradedMs = 0): Incident {
+function buildIncident(
+	route: MergedRoute,
+	{ Balancers = [] }: ClusterStatus,
+	noticedMs: number,
+	degradedMs = 0,
+): Incident {
 	const State = route.State === "down" ? "down" : "degraded";
 	const Ejected = route.Instances.filter((instance) => instance.Ejected).map(shortInstanceName);
 

@@ -1,11 +1,11 @@
 import { groupBy } from "../../lib/collections/group-by.ts";
 import {
+	type ClusterStatus,
 	type MergedRoute,
 	type RouteTrafficDetail,
 	type TrafficQuestion,
 	type TrafficReport,
 	trafficSubjectsMax,
-	type Verdict,
 } from "../../protocol/api/index.ts";
 import { failedProbesText, incidentKey } from "../../protocol/routes/incidents.ts";
 
@@ -20,7 +20,7 @@ const roundMs = 30_000;
  * since restarted or stopped reporting. Returns the keys of the incidents whose instances all pass the probe.
  */
 export async function findRecovered(
-	{ Routes = [] }: Verdict,
+	{ Routes = [] }: ClusterStatus,
 	queryBalancers: (query: TrafficQuestion) => Promise<TrafficReport>,
 	nowMs: number,
 ): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-import type { Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus } from "../../protocol/api/index.ts";
 import {
 	deploymentKeysMax,
 	deploymentPrefix,
@@ -20,7 +20,7 @@ interface KeyEntry {
 
 /**
  * Finds deployments that failed or were rolled back. They are one-time events and not ongoing problems, so the
- * cluster's status (the verdict) does not list them, and they are read from the KV store instead.
+ * cluster's status does not list them, and they are read from the KV store instead.
  */
 export class FailedDeployments {
 	readonly #readKeys: KeysReader;
@@ -34,8 +34,8 @@ export class FailedDeployments {
 	}
 
 	/** Returns the deployments that have failed since the last call or, on the first call, since the agent started. */
-	async readNew(verdict: Verdict, signal: AbortSignal): Promise<readonly Change[]> {
-		if (!hasLeader(verdict)) return [];
+	async readNew(status: ClusterStatus, signal: AbortSignal): Promise<readonly Change[]> {
+		if (!hasLeader(status)) return [];
 
 		const records = (await this.#readKeys(deploymentPrefix, signal)).value.slice(0, deploymentKeysMax);
 		const seen = this.#seen;

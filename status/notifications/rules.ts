@@ -1,5 +1,11 @@
 import { oneLine } from "../../lib/text/index.ts";
-import { balancerCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../../protocol/api/index.ts";
+import {
+	balancerCodes,
+	type ClusterStatus,
+	type Problem,
+	type ProblemCode,
+	unknownCodes,
+} from "../../protocol/api/index.ts";
 import { isDetectedFromTraffic, isRoutineOrder } from "../../protocol/routes/incidents.ts";
 import { problemsPerCodeMax } from "../finding.ts";
 import { hidePasswords } from "../hide-secrets.ts";
@@ -35,49 +41,49 @@ export function isAboutNode({ Subject }: ReportedProblem, node: string): boolean
  * Returns whether this agent would report a problem if it persisted. `rank` is the agent's position in the order in
  * which agents report; 0 is first.
  */
-export function isWorthReporting(problem: Problem, verdict: Verdict, node: string, rank: number): boolean {
+export function isWorthReporting(problem: Problem, status: ClusterStatus, node: string, rank: number): boolean {
 	const { Code, IsDetail } = problem;
 	if (IsDetail || intentionalCodes.includes(Code)) return false;
-	// Without a leader, the rest of the verdict is stale. This agent may also just be cut off from a working quorum,
-	// which then reports the other problems. So report only the missing leader and this node's own problems.
-	if (!hasLeader(verdict)) return Code === "no-leader" || isAboutNode(problem, node);
+	// Without a leader, the rest of the status is stale. This agent may also just be cut off from a working quorum, which
+	// then reports the other problems. So report only the missing leader and this node's own problems.
+	if (!hasLeader(status)) return Code === "no-leader" || isAboutNode(problem, node);
 	// `unknownCodes` mean that some data could not be read. Only the first-ranked agent reports them, because it is
 	// harmless if a standby agent's token cannot read everything.
 	return rank === 0 || !unknownCodes.some((code) => code === Code);
 }
 
 /** Returns whether a route is down only because its first certificate is still being issued. */
-export function isAwaitingFirstCertificate(problem: Problem, verdict: Verdict, unixMs: number): boolean {
-	const routes = findFailingRoutes(problem, verdict);
+export function isAwaitingFirstCertificate(problem: Problem, status: ClusterStatus, unixMs: number): boolean {
+	const routes = findFailingRoutes(problem, status);
 	return routes.length > 0 && routes.every((route) => isRoutineOrder(route, unixMs));
 }
 
 /**
- * Returns how long requests had already been failing when the problem first appeared in a verdict, up to `detectionMs`.
- * That time counts toward the delay before the problem is reported.
+ * Returns how long requests had already been failing when the problem first appeared in the status, up to
+ * `detectionMs`. That time counts toward the delay before the problem is reported.
  */
-export function estimateUndetectedMs(problem: Problem, verdict: Verdict, unixMs: number): number {
-	if (!findFailingRoutes(problem, verdict).some(({ Cause }) => isDetectedFromTraffic(Cause))) return 0;
+export function estimateUndetectedMs(problem: Problem, status: ClusterStatus, unixMs: number): number {
+	if (!findFailingRoutes(problem, status).some(({ Cause }) => isDetectedFromTraffic(Cause))) return 0;
 	return Math.max(0, Math.min(unixMs - Date.parse(problem.Since), detectionMs));
 }
 
-function findFailingRoutes({ Code, Subject }: Problem, { Routes = [] }: Verdict) {
+function findFailingRoutes({ Code, Subject }: Problem, { Routes = [] }: ClusterStatus) {
 	if (Code !== "route-down") return [];
 	return Routes.filter(({ Address, State }) => State === "down" && Address === Subject.Name);
 }
 
 /**
- * Returns whether a problem may be missing from the verdict only because something could not be read or listed. If so,
+ * Returns whether a problem may be missing from the status only because something could not be read or listed. If so,
  * its absence does not mean that it has ended.
  */
-export function mayBeHidden({ Code, Subject: { Kind, Name } }: ReportedProblem, verdict: Verdict): boolean {
-	const has = (code: ProblemCode) => verdict.Counts[code] !== undefined;
-	const isListTruncated = (verdict.Counts[Code] ?? 0) > problemsPerCodeMax;
-	if (!hasLeader(verdict) || isListTruncated) return true;
+export function mayBeHidden({ Code, Subject: { Kind, Name } }: ReportedProblem, status: ClusterStatus): boolean {
+	const has = (code: ProblemCode) => status.Counts[code] !== undefined;
+	const isListTruncated = (status.Counts[Code] ?? 0) > problemsPerCodeMax;
+	if (!hasLeader(status) || isListTruncated) return true;
 	if (Code === "no-leader") return false;
 
-	if (Kind === "route") return mayHideRoutes(verdict);
-	if (Kind === "tool" && isOnSilentMachine(Name, Code, verdict)) return true;
+	if (Kind === "route") return mayHideRoutes(status);
+	if (Kind === "tool" && isOnSilentMachine(Name, Code, status)) return true;
 	if (Kind === "tool" || balancerCodes.includes(Code)) return has("starting") || has("routes-unknown");
 	return has(Code.includes("server") ? "servers-unknown" : "services-unknown");
 }
@@ -86,7 +92,7 @@ export function mayBeHidden({ Code, Subject: { Kind, Name } }: ReportedProblem, 
  * Returns whether a tool's machine has failed or stopped reporting, which does not mean that the tool's problems are
  * solved. `subject` has the form `NAME on HOST`.
  */
-function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overview }: Verdict): boolean {
+function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overview }: ClusterStatus): boolean {
 	const parseHost = (name: string) => name.slice(name.lastIndexOf(" on ") + " on ".length);
 	const host = parseHost(subject);
 	if (Overview?.Agents.Failed.includes(host)) return true;
@@ -101,7 +107,7 @@ function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overv
  */
 export function classifyEnd(
 	{ Code, Subject }: ReportedProblem,
-	{ Routes = [], Balancers = [] }: Verdict,
+	{ Routes = [], Balancers = [] }: ClusterStatus,
 ): Change["Event"] {
 	if (Code !== "route-down" || Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0)) return "ended";
 	return Routes.some(({ Address }) => Address === Subject.Name) ? "ended" : "removed";

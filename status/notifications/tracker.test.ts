@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Problem, ProblemCode, Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus, Problem, ProblemCode } from "../../protocol/api/index.ts";
 import { orderingText } from "../../protocol/routes/incidents.ts";
 import { findPeers, formatNotifyTag, notifyTag } from "./peers.ts";
 import { buildChange } from "./rules.ts";
@@ -27,8 +27,8 @@ function cluster(...names: string[]) {
 			tags: { [notifyTag]: formatNotifyTag("g", other.claims()) },
 		}));
 		const Counts = Object.fromEntries(Problems.map(({ Code }) => [Code, 1]));
-		const verdict: Verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts };
-		const changes = tracker.update(verdict, findPeers(members, name, "g", members[0]?.name), nowMs, nowMs);
+		const status: ClusterStatus = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts };
+		const changes = tracker.update(status, findPeers(members, name, "g", members[0]?.name), nowMs, nowMs);
 		return changes.length === 0 ? [] : [`${name}: ${changes.map(({ Event, Text }) => `${Event} ${Text}`).join(", ")}`];
 	}
 
@@ -126,10 +126,10 @@ it("does not end the problem of a tool that has stopped reporting", () => {
 	]);
 });
 
-it("dates an end from the first verdict without the problem", () => {
+it("dates an end from the first status without the problem", () => {
 	const tracker = new Tracker("m1", [a]);
-	const verdict: Verdict = { Status: "ok", Headline: "", Unchecked: [], Problems: [], Counts: {} };
-	const look = (nowMs: number) => tracker.update(verdict, { claims: new Map(), rank: 0 }, nowMs, 1e12 + nowMs);
+	const status: ClusterStatus = { Status: "ok", Headline: "", Unchecked: [], Problems: [], Counts: {} };
+	const look = (nowMs: number) => tracker.update(status, { claims: new Map(), rank: 0 }, nowMs, 1e12 + nowMs);
 
 	expect([...look(0), ...look(20_000)]).toMatchObject([{ Event: "ended", Until: new Date(1e12).toISOString() }]);
 });
@@ -147,12 +147,12 @@ it.each([
 	const Since = new Date(0).toISOString();
 	const Routes = [{ Address: "a.test", State: "down", Cause, Problems: [text], Since }];
 	const Problems = [{ ...problem("a.test", "route-down", "route"), Since }];
-	const verdict = { Status: "failure", Unchecked: [], Counts: {}, Problems, Routes } as unknown as Verdict;
+	const status = { Status: "failure", Unchecked: [], Counts: {}, Problems, Routes } as unknown as ClusterStatus;
 
 	const tracker = new Tracker("m1", []);
 	const peers = findPeers([{ name: "m1", status: "alive", tags: {} }], "m1", "g", "m1");
 	const seconds = Array.from({ length: 80 }, (_, round) => 20 + 5 * round);
-	expect(seconds.find((at) => tracker.update(verdict, peers, 1_000 * at, 1_000 * at).length > 0)).toBe(expected);
+	expect(seconds.find((at) => tracker.update(status, peers, 1_000 * at, 1_000 * at).length > 0)).toBe(expected);
 });
 
 it("the start of a balancer and the first order count neither as a problem nor towards a later one", () => {
@@ -172,8 +172,8 @@ it("the start of a balancer and the first order count neither as a problem nor t
 			{ Address: "a.test", State: "down", Cause, Problems: [Cause === "certificate" ? orderingText : ""], Since },
 		];
 		const Problems = Cause === undefined ? [] : [{ ...problem("a.test", "route-down", "route"), Since }];
-		const verdict = { Status: "failure", Unchecked: [], Counts: {}, Problems, Routes } as unknown as Verdict;
-		return tracker.update(verdict, peers, 5_000 * round, 5_000 * round);
+		const status = { Status: "failure", Unchecked: [], Counts: {}, Problems, Routes } as unknown as ClusterStatus;
+		return tracker.update(status, peers, 5_000 * round, 5_000 * round);
 	});
 	expect(changes).toEqual([]);
 });

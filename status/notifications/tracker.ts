@@ -1,5 +1,5 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import type { Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus } from "../../protocol/api/index.ts";
 import { compareProblems } from "../finding.ts";
 import { hasLeader } from "../unknown-facts.ts";
 import type { Change } from "./message.ts";
@@ -25,7 +25,7 @@ const endAfterMs = 10_000;
 const batchWindowMs = 12_000;
 /**
  * An agent waits this much longer for each agent that is ranked before it, so that it sees their claims before it
- * reports a problem itself. This must be longer than `batchWindowMs` plus the interval between verdicts.
+ * reports a problem itself. This must be longer than `batchWindowMs` plus the interval between status reports.
  */
 const rankDelayMs = 25_000;
 /**
@@ -53,7 +53,7 @@ interface Entry {
 	owner?: string | undefined;
 	/**
 	 * How this agent became the owner, if not by reporting the start in this run:
-	 * - `restored`: the problem was loaded from the file, and has not appeared in a verdict since this agent started.
+	 * - `restored`: the problem was loaded from the file, and has not appeared in the status since this agent started.
 	 * - `adopted`: its previous owner has failed.
 	 */
 	origin?: "restored" | "adopted" | undefined;
@@ -61,7 +61,7 @@ interface Entry {
 }
 
 /**
- * Decides from a series of verdicts (status reports) when this agent reports the start or end of a problem. See
+ * Decides from a series of status reports when this agent reports the start or end of a problem. See
  * docs/reference/monitoring.md.
  *
  * Several agents may see the same problem. The one that reports its start becomes its owner, announces that claim
@@ -104,26 +104,26 @@ export class Tracker {
 	 * Returns the changes for one message; usually there are none. `nowMs` is monotonic time, and `unixMs` is the same
 	 * moment in Unix time.
 	 */
-	update(verdict: Verdict, peers: Peers, nowMs: number, unixMs: number): readonly Change[] {
-		this.#observe(verdict, peers.rank, nowMs, unixMs);
-		this.#followPeers(peers, hasLeader(verdict), nowMs);
+	update(status: ClusterStatus, peers: Peers, nowMs: number, unixMs: number): readonly Change[] {
+		this.#observe(status, peers.rank, nowMs, unixMs);
+		this.#followPeers(peers, hasLeader(status), nowMs);
 		const starts = this.#reportStarts(peers.rank, nowMs);
-		return [...starts, ...this.#reportEnds(verdict, starts.length > 0, nowMs, unixMs)];
+		return [...starts, ...this.#reportEnds(status, starts.length > 0, nowMs, unixMs)];
 	}
 
 	#findOwnedBy(owner: string | undefined): readonly Entry[] {
 		return [...this.#entries.values()].filter((entry) => entry.owner === owner);
 	}
 
-	/** Adds the verdict's new problems, and records since when the known ones have been absent. */
-	#observe(verdict: Verdict, rank: number, nowMs: number, unixMs: number): void {
+	/** Adds the status's new problems, and records since when the known ones have been absent. */
+	#observe(status: ClusterStatus, rank: number, nowMs: number, unixMs: number): void {
 		const present = new Set<string>();
-		for (const problem of verdict.Problems) {
+		for (const problem of status.Problems) {
 			const key = problemKey(problem);
 			const known = this.#entries.get(key);
 
-			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
-			if (known?.owner === undefined && isAwaitingFirstCertificate(problem, verdict, unixMs)) {
+			if (known?.owner === undefined && !isWorthReporting(problem, status, this.#node, rank)) continue;
+			if (known?.owner === undefined && isAwaitingFirstCertificate(problem, status, unixMs)) {
 				// The route is only waiting for its first certificate. It may already have been listed as down while its
 				// balancer was starting, so discard that time, which must not count toward a later problem.
 				this.#entries.delete(key);
@@ -133,21 +133,18 @@ export class Tracker {
 
 			present.add(key);
 			if (known === undefined) {
-				const alreadyLastedMs = Math.max(
-					this.#takeLastedMs(key, nowMs),
-					estimateUndetectedMs(problem, verdict, unixMs),
-				);
+				const alreadyLastedMs = Math.max(this.#takeLastedMs(key, nowMs), estimateUndetectedMs(problem, status, unixMs));
 				const firstMs = nowMs - alreadyLastedMs;
 				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: shortHash(key), firstMs });
 			} else if (known.owner === undefined) known.problem = problem;
-			else if (known.origin === "restored" && hasLeader(verdict)) known.origin = undefined;
+			else if (known.origin === "restored" && hasLeader(status)) known.origin = undefined;
 		}
 
 		for (const [key, entry] of this.#entries) {
 			if (entry.owner === undefined && !present.has(key)) {
 				this.#entries.delete(key);
 				this.#lapsed.set(key, { lastedMs: nowMs - entry.firstMs, atMs: nowMs });
-			} else if (present.has(key) || mayBeHidden(entry.problem, verdict)) entry.absentSinceMs = undefined;
+			} else if (present.has(key) || mayBeHidden(entry.problem, status)) entry.absentSinceMs = undefined;
 			else entry.absentSinceMs ??= nowMs;
 		}
 	}
@@ -236,7 +233,7 @@ export class Tracker {
 		return changes.sort(compareProblems);
 	}
 
-	#reportEnds(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
+	#reportEnds(status: ClusterStatus, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
 		// Hold back the end of a problem while another problem with the same subject is waiting to be reported. One problem
 		// may have turned into the other, as when a failed server is removed, and the end alone would look like good news.
 		const pendingSubjects = new Set(this.#findOwnedBy(undefined).map(({ problem }) => subjectKey(problem)));
@@ -253,7 +250,7 @@ export class Tracker {
 			if (origin === "adopted") this.#closed = [...this.#closed, mark].slice(-closedClaimsMax);
 
 			const Until = new Date(unixMs - (nowMs - absentSinceMs)).toISOString();
-			return { ...buildChange(classifyEnd(problem, verdict), problem), Until };
+			return { ...buildChange(classifyEnd(problem, status), problem), Until };
 		});
 	}
 }

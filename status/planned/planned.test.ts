@@ -3,7 +3,7 @@ import { nodeMaintenanceId, type RouteReport, serviceMaintenancePrefix, type Too
 import { replacementReason } from "../../protocol/catalog/deployments.ts";
 import { mergeRoutes } from "../../protocol/routes/index.ts";
 import type { CheckFact, Facts } from "../facts.ts";
-import { buildVerdict } from "../status.ts";
+import { buildStatus } from "../status.ts";
 import { healthy, member, server, serverMember } from "../testing/facts.ts";
 import { joiningTag, withoutArrivalReports } from "./arrivals.ts";
 import { withRunningDeployments } from "./deployments.ts";
@@ -39,7 +39,7 @@ function shopWith(counts: object): Pick<Facts, "summaries"> {
 function judge(change: Partial<Facts>, ...balancers: readonly Tool[]): string {
 	const facts = { ...healthy, ...change, balancers, tools: balancers };
 	const routes = mergeRoutes(withoutArrivalReports(facts, nowMs));
-	return Object.keys(buildVerdict(withRunningDeployments({ ...facts, routes }), nowMs).Counts)
+	return Object.keys(buildStatus(withRunningDeployments({ ...facts, routes }), nowMs).Counts)
 		.sort()
 		.join(" ");
 }

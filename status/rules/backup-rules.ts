@@ -5,7 +5,7 @@ import {
 	readIncarnation,
 	type TaggedMember,
 } from "../../protocol/api/incarnation.ts";
-import { backupStateOf, isFromFuture, type VerdictOverview } from "../../protocol/api/index.ts";
+import { backupStateOf, isFromFuture, type StatusOverview } from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 
@@ -53,8 +53,8 @@ function listBackupServers(facts: PoolFacts, nowMs: number) {
 		.toSorted((a, b) => b.newestMs - a.newestMs);
 }
 
-/** Returns whether any server makes backups, and the newest backup, for the verdict's overview. */
-export function buildBackupOverview(facts: PoolFacts, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
+/** Returns whether any server makes backups, and the newest backup, for the status's overview. */
+export function buildBackupOverview(facts: PoolFacts, nowMs: number): Pick<StatusOverview, "MakesBackups" | "Backup"> {
 	const [newest] = listBackupServers(facts, nowMs);
 	if (newest === undefined || newest.newestMs === 0) return { MakesBackups: newest !== undefined, Backup: null };
 

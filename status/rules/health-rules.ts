@@ -1,4 +1,4 @@
-import type { ProblemCode, Verdict, VerdictOverview } from "../../protocol/api/problems.ts";
+import type { ClusterStatus, ProblemCode, StatusOverview } from "../../protocol/api/problems.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, problemsPerCodeMax, warning } from "../finding.ts";
 import {
@@ -24,9 +24,9 @@ interface HealthFindings {
 	 * Counts, by code, the problems beyond `problemsPerCodeMax`. No findings are created for them, which keeps the rule
 	 * fast even with 100,000 failing services.
 	 */
-	readonly leftOut: Verdict["Counts"];
+	readonly leftOut: ClusterStatus["Counts"];
 	/** The number of healthy services and of all services; null if that is unknown. */
-	readonly serviceCounts: VerdictOverview["Healthy"]["Services"];
+	readonly serviceCounts: StatusOverview["Healthy"]["Services"];
 }
 
 /** Returns one problem for each service that is not healthy, including those that were lost with a server. */

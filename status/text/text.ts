@@ -2,7 +2,7 @@ import { describeDuration } from "../../lib/duration.ts";
 import { formatColumns, oneLine } from "../../lib/terminal/columns.ts";
 import { wrapText, wrapWithLabel } from "../../lib/terminal/wrap.ts";
 import { showInvisible } from "../../lib/text/index.ts";
-import type { Problem, ProblemCode, Verdict, VerdictOverview } from "../../protocol/api/index.ts";
+import type { ClusterStatus, Problem, ProblemCode, StatusOverview } from "../../protocol/api/index.ts";
 import { formatServingCount } from "../service-rows.ts";
 import { selectShownProblems } from "../shown-problems.ts";
 import { formatAge } from "./age.ts";
@@ -29,16 +29,16 @@ interface Screen {
 }
 
 /** Formats the output of `disco status`: the headline, the problems, one line per unhealthy service, and the totals. */
-export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
-	const { Status, Headline, Problems: allProblems, Overview: overview } = verdict;
+export function formatClusterStatus(status: ClusterStatus, screen: Screen): string {
+	const { Status, Headline, Problems: allProblems, Overview: overview } = status;
 	const { width } = screen;
 
 	const mainProblems = selectShownProblems(allProblems);
 	const withCodes = (codes: readonly ProblemCode[]) => mainProblems.filter(({ Code }) => codes.includes(Code));
 
-	// The verdict lists only a limited number of problems, but `Counts` includes all of them.
+	// The status lists only a limited number of problems, but `Counts` includes all of them.
 	const countUnlisted = (codes: readonly ProblemCode[]) =>
-		codes.reduce((sum, code) => sum + (verdict.Counts[code] ?? 0), 0) -
+		codes.reduce((sum, code) => sum + (status.Counts[code] ?? 0), 0) -
 		allProblems.filter(({ Code }) => codes.includes(Code)).length;
 
 	const lost = overview?.LostServers ?? [];
@@ -56,7 +56,7 @@ export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
 		formatRouteProblems(withCodes(routeCodes), countUnlisted(routeCodes), screen),
 		overview === undefined
 			? ""
-			: formatTotals(overview, verdict.Unchecked, width) +
+			: formatTotals(overview, status.Unchecked, width) +
 				formatCodes(mainProblems, width) +
 				formatNextStep(overview, mainProblems),
 	];
@@ -107,7 +107,7 @@ function formatCodes(problems: readonly Problem[], width: number): string {
 }
 
 /** Returns a line with the command to run for more detail. The line is not wrapped, so that it can be pasted. */
-function formatNextStep({ Leader }: VerdictOverview, problems: readonly Problem[]): string {
+function formatNextStep({ Leader }: StatusOverview, problems: readonly Problem[]): string {
 	if (problems.length === 0) return "";
 
 	const serviceProblem = problems.find(({ Code }) =>
@@ -128,7 +128,7 @@ function shortName(name: string): string {
  * Formats the summary at the end of the output, with labeled lines such as `Healthy:` and `Leader:`. Empty lines are
  * omitted.
  */
-function formatTotals(overview: VerdictOverview, unchecked: readonly string[], width: number): string {
+function formatTotals(overview: StatusOverview, unchecked: readonly string[], width: number): string {
 	const { Healthy: healthy, Etcd: etcd, Certificates: certificates, Servers: servers } = overview;
 
 	const unknown = [
@@ -156,7 +156,7 @@ function formatTotals(overview: VerdictOverview, unchecked: readonly string[], w
 }
 
 /** Formats counts such as `3/3 servers, 4/5 services`. */
-function formatHealthyCounts(healthy: VerdictOverview["Healthy"]): string {
+function formatHealthyCounts(healthy: StatusOverview["Healthy"]): string {
 	const counts = (["Servers", "Nodes", "Services", "Routes"] as const).flatMap((kind) => {
 		const count = healthy[kind];
 		// Skip counts that are unknown or empty. Only the services are also shown as `0/0`.
@@ -167,7 +167,7 @@ function formatHealthyCounts(healthy: VerdictOverview["Healthy"]): string {
 }
 
 /** Formats the leader's name (or else its address) and, if the servers are known, how many of them can fail. */
-function formatLeader({ Leader: leaderAddress, Servers: servers, FailureTolerance }: VerdictOverview): string {
+function formatLeader({ Leader: leaderAddress, Servers: servers, FailureTolerance }: StatusOverview): string {
 	if (leaderAddress === "") return "none";
 
 	const leaderName = servers.find(({ Leader }) => Leader)?.Node || leaderAddress;
@@ -185,7 +185,7 @@ function formatTolerance(count: number): string {
  * Formats the age and the place of the newest backup. It never says that a copy exists or that none does, because disco
  * knows neither what `backup.command` does nor whether another program copies the files.
  */
-function formatBackup({ MakesBackups, Backup: newest }: VerdictOverview): string {
+function formatBackup({ MakesBackups, Backup: newest }: StatusOverview): string {
 	if (newest === null) return MakesBackups ? "none yet" : "";
 
 	const text = `${describeDuration(1_000 * newest.AgeSeconds)} old, on ${newest.Node}`;
@@ -199,13 +199,13 @@ function formatEtcd({
 	Refused,
 	DatabaseBytes,
 	NoSpace,
-}: NonNullable<VerdictOverview["Etcd"]>): string {
+}: NonNullable<StatusOverview["Etcd"]>): string {
 	if (!Reachable) return Refused ? "etcd rejects this server" : "etcd is not responding";
 	const size = DatabaseBytes === 0 ? "" : `, database ${Math.ceil(DatabaseBytes / 1024 ** 2)} MiB`;
 	return `etcd ${Version} at ${Endpoint}${size}${NoSpace ? ", out of space" : ""}`;
 }
 
-function formatVersion({ Revision, ApiVersion }: VerdictOverview): string {
+function formatVersion({ Revision, ApiVersion }: StatusOverview): string {
 	const discoVersion = /^disco-(.+)$/.exec(Revision)?.[1];
 	return discoVersion === undefined ? `Consul ${ApiVersion}` : `disco ${discoVersion} (Consul API ${ApiVersion})`;
 }

@@ -212,7 +212,7 @@ describe("disco doctor finds", () => {
 	});
 });
 
-describe("the verdict", () => {
+describe("the status", () => {
 	const Traffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
 	const route: RouteReport = {
 		Address: "shop.test",
@@ -359,12 +359,9 @@ describe("the verdict", () => {
 					json: { Policies },
 				});
 				for (const token of [secret, ""]) {
-					const verdict = await agent.client.status.verdict({ token, routes: true });
-					expect(verdict).toMatchObject({ Status: "unknown", Counts: { "token-limited": 1 } });
-					expect([verdict.Overview !== undefined, JSON.stringify(verdict).includes("secret")]).toEqual([
-						at === 0,
-						false,
-					]);
+					const status = await agent.client.status.verdict({ token, routes: true });
+					expect(status).toMatchObject({ Status: "unknown", Counts: { "token-limited": 1 } });
+					expect([status.Overview !== undefined, JSON.stringify(status).includes("secret")]).toEqual([at === 0, false]);
 				}
 			}
 			await expect(agent.client.status.verdict({ token: "invented" })).rejects.toThrow("403");

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Verdict } from "../../protocol/api/index.ts";
+import type { ClusterStatus } from "../../protocol/api/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { agents, label, removeContainers, run, start, waitForServiceCount } from "./registrator-world.ts";
@@ -47,7 +47,9 @@ describe("disco-registrator and its engine", () => {
 		const docker = (...words: readonly string[]) => succeed("docker", words);
 		const expectCrashed = (...texts: readonly string[]) =>
 			eventually(`the warnings are: ${texts.join()}`, async () => {
-				const { Problems } = (await (await fetch(`http://${disco.address}:8500/v1/disco/verdict`)).json()) as Verdict;
+				const { Problems } = (await (
+					await fetch(`http://${disco.address}:8500/v1/disco/verdict`)
+				).json()) as ClusterStatus;
 				const found = Problems.flatMap(({ Code, Reason }) => (Code === "container-crashed" ? (Reason ?? "") : []));
 				return found.sort().join() === texts.join();
 			});

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { BriefServiceSummary, RouteReport, Tool, Verdict } from "../../protocol/api/index.ts";
+import type { BriefServiceSummary, ClusterStatus, RouteReport, Tool } from "../../protocol/api/index.ts";
 import type { Facts } from "../../status/facts.ts";
 import { healthy, member, server, serverMember } from "../../status/testing/facts.ts";
 import { describeStatus, judge } from "./status.ts";
@@ -58,7 +58,7 @@ function withRejected(names: string, status = 1): Partial<Facts> {
 	return { members: [...healthy.members, member("m2", { status, tags: { disco_rejected: names } })] };
 }
 
-const scenarios: Readonly<Record<string, () => Verdict>> = {
+const scenarios: Readonly<Record<string, () => ClusterStatus>> = {
 	"one replica of three is dead": () => judge(withDead("shop", 1, 3)),
 	"all three replicas are dead": () => judge(withDead("shop", 3, 3)),
 	"a primary is dead, and its replica in the same service lives": () => judge(withDead("db", 1, 2)),
@@ -85,9 +85,9 @@ const scenarios: Readonly<Record<string, () => Verdict>> = {
 
 test("the levels of the status match their golden file", async () => {
 	const lines = Object.entries(scenarios).map(([name, play]) => {
-		const verdict = play();
-		const [first] = verdict.Problems.filter(({ IsDetail }) => !IsDetail);
-		return `${name} | ${describeStatus(verdict)} | ${first?.Text} | ${first?.Advice}\n`;
+		const status = play();
+		const [first] = status.Problems.filter(({ IsDetail }) => !IsDetail);
+		return `${name} | ${describeStatus(status)} | ${first?.Text} | ${first?.Advice}\n`;
 	});
 
 	await expect(lines.join("")).toMatchFileSnapshot("golden/levels.txt");

@@ -33,9 +33,9 @@ export function pinOutcomes(file: string): void {
 }
 
 function describeOutcome(site: RecordedSite): string {
-	const { deployment, verdicts, failures, longestWaitMs, lastProblem, statuses } = site;
+	const { deployment, statusChanges, failures, longestWaitMs, lastProblem, statuses } = site;
 	const refusedCount = statuses.filter((status) => Math.floor(status / 100) === 4).length;
-	const changes = verdicts.map(({ verdict, atMs }) => `${verdict} at ${seconds(atMs)}`);
+	const changes = statusChanges.map(({ status, atMs }) => `${status} at ${seconds(atMs)}`);
 	const [exitCode, serving] = deployment?.failure === undefined ? [0, "new"] : [1, "previous"];
 
 	const columns = [

@@ -8,7 +8,7 @@ import { findProbeObstacle } from "../../deploy/plan/probes.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { pinLines } from "../support/golden-lines.ts";
 
-// The balancer's probes of two versions of an application that redirects, and the verdict of `disco deploy`.
+// The balancer's probes of two versions of an application that redirects, and the decision of `disco deploy`.
 
 type Application = (request: ProbeRequest) => Reply;
 

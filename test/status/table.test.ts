@@ -47,7 +47,7 @@ const visitors: Readonly<Record<string, Visitor | undefined>> = {
 
 interface Fault {
 	readonly reply: (path: string, isProbe: boolean) => Reply | false;
-	readonly status: SimulatedSite["verdict"];
+	readonly status: SimulatedSite["status"];
 }
 
 const faults: Readonly<Record<string, Fault>> = {
@@ -95,7 +95,7 @@ describe.each([
 
 			expect(await deploy(site, () => {})).toBeUndefined();
 			await site.run(30);
-			expect(site.verdicts).toEqual([]);
+			expect(site.statusChanges).toEqual([]);
 		});
 
 		const returnVerb = visitor?.needsBaseline ? "is judged" : "stays";
@@ -111,7 +111,7 @@ describe.each([
 
 				const failure = await deploy(site, () => site.clock.after(4_500, () => arrive(site)));
 				await site.run(60);
-				if (!visitor?.needsBaseline) expect([failure, site.verdicts]).toEqual([undefined, []]);
+				if (!visitor?.needsBaseline) expect([failure, site.statusChanges]).toEqual([undefined, []]);
 			});
 
 		describe.each(Object.entries(faults))("if %s", (_, fault) => {
@@ -121,11 +121,11 @@ describe.each([
 
 				site.application = application(fault);
 				await site.run(75);
-				expect(site.verdict).toBe(fault.status);
+				expect(site.status).toBe(fault.status);
 
 				site.application = application();
-				for (let tries = 0; tries < 25 && site.verdict !== "all right"; tries++) await site.run(15);
-				expect(site.verdict).toBe("all right");
+				for (let tries = 0; tries < 25 && site.status !== "all right"; tries++) await site.run(15);
+				expect(site.status).toBe("all right");
 			});
 
 			// A known issue: 4xx responses decide nothing on a route that already had many.
@@ -154,7 +154,7 @@ it("one slow response does not excuse a later hang whose clients give up sooner"
 	const application: Application = (path) => (path === "/api" ? hang : { status: 200 });
 	expect(await deploy(site, () => Object.assign(site, { application }))).toMatch(/unanswered/);
 	await site.run(30);
-	expect(site.verdict).toBe("warning");
+	expect(site.status).toBe("warning");
 });
 
 it("a hang ends with its repair, although nobody asks for the same pages again", async () => {
@@ -164,11 +164,11 @@ it("a hang ends with its repair, although nobody asks for the same pages again",
 
 	site.application = (path) => (path === "/" ? { status: 200 } : hang);
 	await site.run(75);
-	expect(site.verdict).toBe("warning");
+	expect(site.status).toBe("warning");
 
 	site.application = () => ({ status: 200 });
 	await site.run(600);
-	expect(site.verdict).toBe("all right");
+	expect(site.status).toBe("all right");
 });
 
 it.each([
@@ -215,7 +215,7 @@ describe("with random visitors", () => {
 	it("a few percent of errors do not reach a tenth by chance", async () => {
 		const site = startWithErrors(0.04);
 		await site.run(3_600);
-		expect(site.verdicts).toEqual([]);
+		expect(site.statusChanges).toEqual([]);
 	});
 
 	it.each([
@@ -224,7 +224,7 @@ describe("with random visitors", () => {
 	])("a share of %d gets a warning within %d s", async (share, seconds) => {
 		const site = startWithErrors(share);
 		await site.run(seconds);
-		expect(site.verdicts[0]?.verdict).toBe("warning");
+		expect(site.statusChanges[0]?.status).toBe("warning");
 	});
 
 	it.each([25_000, 48_000])("users may leave pages that have a long poll of %d ms", async (pollMs) => {
@@ -234,7 +234,7 @@ describe("with random visitors", () => {
 		);
 		site.visit("ada", "/poll");
 		await site.run(1_200);
-		expect(site.verdicts).toEqual([]);
+		expect(site.statusChanges).toEqual([]);
 	});
 });
 

@@ -1,6 +1,6 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { buildVerdict } from "../../status/status.ts";
+import { buildStatus } from "../../status/status.ts";
 import { healthy } from "../../status/testing/facts.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -166,7 +166,7 @@ describe("services and nodes in Chromium", () => {
 
 		await ui.page.route(/disco\/verdict/, async (route) => {
 			const { value: summaries } = await agent.client.summaries.briefServices();
-			await route.fulfill({ json: buildVerdict({ ...healthy, summaries, lostServers: LostServers }, Date.now()) });
+			await route.fulfill({ json: buildStatus({ ...healthy, summaries, lostServers: LostServers }, Date.now()) });
 		});
 
 		const page = await ui.open("");

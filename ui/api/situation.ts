@@ -1,6 +1,6 @@
 import { computed, type Signal, signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
-import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../protocol/api/index.ts";
+import type { AutopilotState, BriefServiceSummary, ClusterStatus, RouteTraffic } from "../../protocol/api/index.ts";
 import { type CheckFacts, listEjections, stateOfInstance } from "../../protocol/api/instance-state.ts";
 import type { State } from "../health.ts";
 import { findFaults, withFaults } from "../service-faults.ts";
@@ -13,38 +13,38 @@ import { isAnonymous } from "./token.ts";
 import { usePolled } from "./tools.ts";
 
 // The data that every page needs for the navigation, the alarm banner and the tab title. `StatusLoader` reads it once
-// for all pages. The "verdict" is the agent's assessment of the datacenter: its overall status and its problems.
+// for all pages. The status is the agent's assessment of the datacenter, with its list of problems.
 
 export const liveServices = signal<Live<readonly BriefServiceSummary[]>>(notLoaded);
 export const liveServers = signal<Live<AutopilotState>>(notLoaded);
-export const liveVerdict = signal<Live<Verdict>>(notLoaded);
+export const liveStatus = signal<Live<ClusterStatus>>(notLoaded);
 
 /**
- * The current verdict. It is undefined if it may be outdated, because that would be misleading. An agent without a
- * leader still explains why, but its verdict is old until it reports a problem.
+ * The current status. It is undefined if it may be outdated, because that would be misleading. An agent without a
+ * leader still explains why, but its status is old until it reports a problem.
  */
-export const verdict = computed(() => {
-	const { value, failure } = liveVerdict.value;
+export const status = computed(() => {
+	const { value, failure } = liveStatus.value;
 	const isOld = staleness.value !== undefined && (staleness.value.status === 0 || value?.Status === "ok");
 	return failure === undefined && !isOld ? value : undefined;
 });
-export const problems = computed(() => verdict.value?.Problems ?? []);
+export const problems = computed(() => status.value?.Problems ?? []);
 
 export const lostServers = computed(() => findLostServers(liveServers.value.value));
-const ejections = computed(() => listEjections(liveVerdict.value.value?.Routes ?? []));
+const ejections = computed(() => listEjections(liveStatus.value.value?.Routes ?? []));
 const checkedServices = computed(() =>
 	buildServiceStates(liveServices.value.value ?? [], lostServers.value, ejections.value),
 );
 /** The faults of each service, by its name. */
 export const faults = computed(() => {
-	const { Routes = [], Problems = [] } = liveVerdict.value.value ?? {};
+	const { Routes = [], Problems = [] } = liveStatus.value.value ?? {};
 	return Map.groupBy(findFaults(Routes, Problems), ({ service }) => service);
 });
 export const services = computed(() =>
 	checkedServices.value.map((each) => withFaults(each, faults.value.get(each.name))),
 );
-export const balancers = computed(() => liveVerdict.value.value?.Balancers ?? []);
-export const routes = computed(() => buildRouteStates(liveVerdict.value.value?.Routes ?? [], checkedServices.value));
+export const balancers = computed(() => liveStatus.value.value?.Balancers ?? []);
+export const routes = computed(() => buildRouteStates(liveStatus.value.value?.Routes ?? [], checkedServices.value));
 
 /** Says why a balancer has ejected an instance, or returns undefined if none has. */
 export function ejectionOf(node: string, id: string): string | undefined {
@@ -76,8 +76,8 @@ const statusStates = { ok: "passing", unknown: "none", warning: "warning", failu
 
 /** The state and heading of the overall status. `none` means that the state is unknown. */
 export const headline = computed((): { readonly state: State; readonly text: string } => {
-	if (verdict.value === undefined) return { state: "none", text: "Status unknown" };
-	const { Status, Headline, Counts } = verdict.value;
+	if (status.value === undefined) return { state: "none", text: "Status unknown" };
+	const { Status, Headline, Counts } = status.value;
 	const isLimitedByToken = Status === "unknown" && Counts["token-limited"] !== undefined;
 	if (!isLimitedByToken) return { state: statusStates[Status], text: Headline };
 
@@ -88,17 +88,17 @@ export const headline = computed((): { readonly state: State; readonly text: str
 });
 
 /** The status is polled more often than other data, because every page shows it. */
-const verdictPollMs = 1_500;
+const statusPollMs = 1_500;
 
-/** Reads the verdict. It counts as partial if the agent reports that the token may not see everything. */
-async function readVerdict(abortSignal: AbortSignal): Promise<JsonResponse<Verdict>> {
-	const response = await fetchJson<Verdict>(paths.verdict, abortSignal);
+/** Reads the status. It counts as partial if the agent reports that the token may not see everything. */
+async function readStatus(abortSignal: AbortSignal): Promise<JsonResponse<ClusterStatus>> {
+	const response = await fetchJson<ClusterStatus>(paths.status, abortSignal);
 	return { ...response, isPartial: response.value.Counts["token-limited"] !== undefined };
 }
 
 const paths = {
 	services: "v1/internal/ui/services?brief",
-	verdict: "v1/disco/verdict?routes&limit=20",
+	status: "v1/disco/verdict?routes&limit=20",
 	servers: "v1/operator/autopilot/state?lost",
 } as const;
 
@@ -108,12 +108,12 @@ const paths = {
  */
 const hiddenPollMs = 60_000;
 
-async function refreshVerdict(abortSignal: AbortSignal): Promise<void> {
+async function refreshStatus(abortSignal: AbortSignal): Promise<void> {
 	try {
-		const { value, isPartial } = await readVerdict(abortSignal);
-		liveVerdict.value = { value, isPartial, failure: undefined, readAt: new Date() };
+		const { value, isPartial } = await readStatus(abortSignal);
+		liveStatus.value = { value, isPartial, failure: undefined, readAt: new Date() };
 	} catch (error) {
-		if (!abortSignal.aborted) liveVerdict.value = withFailure(liveVerdict.peek(), error);
+		if (!abortSignal.aborted) liveStatus.value = withFailure(liveStatus.peek(), error);
 	}
 }
 
@@ -123,11 +123,11 @@ async function refreshVerdict(abortSignal: AbortSignal): Promise<void> {
  */
 export function StatusLoader() {
 	const live = useLiveList<BriefServiceSummary>(paths.services, ({ Name }) => Name).value;
-	const polledVerdict = usePolled(readVerdict, verdictPollMs);
+	const polledStatus = usePolled(readStatus, statusPollMs);
 	const servers = usePolled((abortSignal) => fetchJson<AutopilotState>(paths.servers, abortSignal));
 
 	usePublish(liveServices, live);
-	usePublish(liveVerdict, polledVerdict);
+	usePublish(liveStatus, polledStatus);
 	usePublish(liveServers, servers);
 
 	const heartbeat = useHeartbeat();
@@ -137,16 +137,16 @@ export function StatusLoader() {
 	);
 	usePublish(interruption, heartbeat ?? listFailure);
 
-	// Record a sample of the request rate for each new verdict.
+	// Record a sample of the request rate for each new status.
 	useLayoutEffect(() => {
 		const rate = sumTraffic(routes.peek()).RequestsPerSecond;
-		rates.value = polledVerdict.value === undefined ? [] : [...rates.peek(), rate].slice(-ratesMax);
-	}, [polledVerdict.value]);
+		rates.value = polledStatus.value === undefined ? [] : [...rates.peek(), rate].slice(-ratesMax);
+	}, [polledStatus.value]);
 
 	useEffect(() => {
 		if (isVisible.value) return;
 		const controller = new AbortController();
-		const timer = setInterval(() => void refreshVerdict(controller.signal), hiddenPollMs);
+		const timer = setInterval(() => void refreshStatus(controller.signal), hiddenPollMs);
 		return () => {
 			clearInterval(timer);
 			controller.abort();

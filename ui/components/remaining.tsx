@@ -1,7 +1,7 @@
 import { type Instance, readInstances, runForEach } from "../api/agents.ts";
 import { useRead } from "../api/live.ts";
 import { describeError } from "../api/request.ts";
-import { liveVerdict } from "../api/situation.ts";
+import { liveStatus } from "../api/situation.ts";
 import { countRemainder, type Remainder } from "../remaining.ts";
 import { pluralize } from "../words.ts";
 import { StateIcon } from "./state.tsx";
@@ -61,7 +61,7 @@ async function countRemaining({ services, isAffected }: Withdrawal): Promise<Cou
 	const names = typeof services === "function" ? await services() : services;
 	await runForEach(names.slice(0, countedMax), async (service) => {
 		const instances = await readInstances(service);
-		counts.push(countRemainder(service, instances, liveVerdict.peek().value?.Routes ?? [], isAffected));
+		counts.push(countRemainder(service, instances, liveStatus.peek().value?.Routes ?? [], isAffected));
 	});
 
 	// Sort by the fraction `left / all`, then by name. Cross-multiplying avoids a division by zero.

@@ -1,4 +1,4 @@
-import { headline, liveServers, lostServers, routes, verdict } from "../api/situation.ts";
+import { headline, liveServers, lostServers, routes, status } from "../api/situation.ts";
 import { StateIcon } from "../components/state.tsx";
 import { formatAge } from "../components/time.tsx";
 import { currentPage, linkTo } from "../router.ts";
@@ -10,10 +10,10 @@ import { listNames } from "../words.ts";
  */
 export function Alarm() {
 	const [first, second] = lostServers.value;
-	const hasFailedAgents = (verdict.value?.Overview?.Agents.Failed.length ?? 0) > 0;
+	const hasFailedAgents = (status.value?.Overview?.Agents.Failed.length ?? 0) > 0;
 
 	// If there are routes, the headline names all lost machines and their sites, even while there is no leader.
-	const usesHeadline = verdict.value !== undefined && routes.value.length > 0;
+	const usesHeadline = status.value !== undefined && routes.value.length > 0;
 	const hasLoss = first !== undefined || (usesHeadline && hasFailedAgents);
 	if (!hasLoss || ["", "overview"].includes(currentPage.value.section)) return null;
 

@@ -3,5 +3,5 @@ export { toBalancerTurn, turnBody, turnBytesMax } from "./balancer-turn.ts";
 export { CommitTimes } from "./commit-times.ts";
 export { announcementBody, announcementBytesMax, encodeRenewal, parseSubject, toAnnouncement } from "./report.ts";
 export { turnWaitMs } from "./request-relay.ts";
-export { consumerEndpoints } from "./tool-endpoints.ts";
-export { ConsumerLog } from "./tool-log.ts";
+export { toolEndpoints } from "./tool-endpoints.ts";
+export { ToolLog } from "./tool-log.ts";

@@ -34,7 +34,7 @@ export interface SeenClient extends Pick<Consumer, "Kind" | "Client" | "ClientID
 }
 
 /** The clients and tools of one agent, which it reports to the leader. */
-export interface ConsumerReport {
+export interface ToolReport {
 	readonly Node: string;
 	readonly Clients: readonly SeenClient[];
 	readonly Tools: readonly Tool[];
@@ -43,13 +43,13 @@ export interface ConsumerReport {
 }
 
 /** A report as the leader receives it. */
-export interface ReceivedReport extends Omit<ConsumerReport, "Clients" | "Tools"> {
+export interface ReceivedReport extends Omit<ToolReport, "Clients" | "Tools"> {
 	/** In an update, each tool's `Kept` refers to the tool at the same position in the previous report. */
 	readonly Tools: readonly (Tool & { readonly Kept?: KeptParts })[];
 	/** The `SentMs` of the report that this one updates. Undefined if this report is complete. */
 	readonly Updates: number | undefined;
 	/** Undefined if the report contains only tools, in which case the previously reported clients are kept. */
-	readonly Clients: ConsumerReport["Clients"] | undefined;
+	readonly Clients: ToolReport["Clients"] | undefined;
 	/** How long the leader keeps listing the report's tools. */
 	readonly ToolsValidMs: number | undefined;
 }
@@ -207,7 +207,7 @@ export function encodeRenewal(sentMs: number | undefined): string {
 export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 	const input = decodeBody(yield* parseBody(encoded, reportLimits), reportBody);
 
-	const clients: ConsumerReport["Clients"][number][] = [];
+	const clients: ToolReport["Clients"][number][] = [];
 	for (const each of input.Clients ?? []) {
 		clients.push(toSeenClient(clientBody(each, `Clients[${clients.length}]`)));
 		if (clients.length % clientsPerStep === 0) yield;
@@ -234,7 +234,7 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 /** If a report is no longer than this, its tools are decoded without yielding to the event loop. */
 const smallLengthMax = 64 * 1024;
 
-function toSeenClient(client: ReturnType<typeof clientBody>): ConsumerReport["Clients"][number] {
+function toSeenClient(client: ReturnType<typeof clientBody>): ToolReport["Clients"][number] {
 	return {
 		Kind: client.Kind === "dns" ? "dns" : "watch",
 		Client: truncateText(client.Client),

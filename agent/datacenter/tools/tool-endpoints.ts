@@ -5,7 +5,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { isLoopbackIp } from "../../../lib/net/loopback.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { Consumer, Tool, Trace, Use } from "../../../protocol/api/index.ts";
-import type { ConsumerEndpoints, ReadOptions, Result, Server } from "../../endpoints/index.ts";
+import type { ReadOptions, Result, Server, ToolEndpoints } from "../../endpoints/index.ts";
 import {
 	type ChangeRecord,
 	foldCase,
@@ -15,7 +15,6 @@ import {
 } from "../../state/index.ts";
 import type { CommitTimes } from "./commit-times.ts";
 import {
-	type ConsumerReport,
 	completeTool,
 	decodeReport,
 	encodeRenewal,
@@ -23,6 +22,7 @@ import {
 	type ReceivedReport,
 	type SeenClient,
 	shiftChanges,
+	type ToolReport,
 } from "./report.ts";
 import { RequestRelay } from "./request-relay.ts";
 import { buildTrace, type ReportedChange } from "./traces.ts";
@@ -37,7 +37,7 @@ const consumersMax = 1_000;
 const localClockToleranceMs = 5_000;
 
 interface StoredReport {
-	readonly report: ConsumerReport;
+	readonly report: ToolReport;
 	/** The length that counts towards `reportsSizeMax`, including the parts that were kept from an earlier report. */
 	readonly size: number;
 	/** The length of the last report that included clients. */
@@ -54,7 +54,7 @@ interface StoredReport {
 	readonly atMs: number;
 }
 
-interface ConsumerDependencies {
+interface ToolDependencies {
 	readonly clock: Clock;
 	readonly commits: CommitTimes;
 	readonly datacenter: string;
@@ -63,17 +63,17 @@ interface ConsumerDependencies {
 }
 
 /**
- * Collects the agents' reports about their consumers, keeps them in memory on the leader, and serves queries about
- * them. Consumers are the programs that use an agent: clients that watch or look up services and keys, and disco's own
- * tools, such as the registrator and the balancer.
+ * Collects the agents' reports about the programs that use them, keeps them in memory on the leader, and serves queries
+ * about them. These programs are clients that watch or look up services and keys, and disco's own tools, such as the
+ * registrator and the balancer.
  */
-export function consumerEndpoints(server: Server, deps: ConsumerDependencies): ConsumerEndpoints {
+export function toolEndpoints(server: Server, deps: ToolDependencies): ToolEndpoints {
 	const { clock, commits, datacenter, localNode } = deps;
 	const reports = new Map<string, StoredReport>();
 	const relay = new RequestRelay(clock);
 
 	// Deletes expired reports and returns the others, without their tools if those have expired.
-	function currentReports(): readonly ConsumerReport[] {
+	function currentReports(): readonly ToolReport[] {
 		const nowMs = clock.monotonicMs();
 		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportTtlMs) reports.delete(node);
 		return [...reports.values()].map(({ report, atMs, toolsValidMs }) =>
@@ -150,8 +150,8 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 			});
 			return true;
 		},
-		list: (subject, options) => respond(options, () => findConsumers(subject, currentReports(), server.store)),
-		tools: (options) => respond(options, () => currentReports().flatMap(listTools).sort(compareTools)),
+		consumers: (subject, options) => respond(options, () => findConsumers(subject, currentReports(), server.store)),
+		list: (options) => respond(options, () => currentReports().flatMap(listTools).sort(compareTools)),
 		requests: (question, options) => respond(options, () => relay.read(question, balancerNodes())),
 		traffic: (question, options) => respond(options, () => relay.traffic(question, balancerNodes())),
 		balancerTurn: (node, turn, options) => respond(options, () => relay.turn(node, turn, options)),
@@ -204,11 +204,11 @@ function completeTools(report: ReceivedReport, previous: StoredReport | undefine
 	return { tools, keptSize };
 }
 
-function listTools({ Node, Tools }: ConsumerReport): readonly Tool[] {
+function listTools({ Node, Tools }: ToolReport): readonly Tool[] {
 	return Tools.map(({ Changes: _, ...tool }) => ({ ...tool, Node }));
 }
 
-function listChanges({ Node, Tools }: ConsumerReport): readonly ReportedChange[] {
+function listChanges({ Node, Tools }: ToolReport): readonly ReportedChange[] {
 	return Tools.flatMap(({ Name, Host, Changes = [] }) =>
 		Changes.map((change) => ({ tool: { Name, Host, Node }, change })),
 	);
@@ -231,7 +231,7 @@ function compareTools(a: Tool, b: Tool): number {
 	return first < second ? -1 : 1;
 }
 
-function findConsumers(subject: Use, reports: readonly ConsumerReport[], store: StateStore): readonly Consumer[] {
+function findConsumers(subject: Use, reports: readonly ToolReport[], store: StateStore): readonly Consumer[] {
 	const owners = addressOwners(store);
 	const found: (Consumer & { readonly sinceMs: number })[] = [];
 
@@ -258,7 +258,7 @@ interface ConsumerContext {
 
 function toConsumer(
 	client: SeenClient,
-	{ Node, Tools }: ConsumerReport,
+	{ Node, Tools }: ToolReport,
 	{ subject, agent, owners }: ConsumerContext,
 ): Consumer {
 	const { Use: _, SinceMs: sinceMs, LastSeenMs: lastSeenMs, ...fields } = client;

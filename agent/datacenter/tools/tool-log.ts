@@ -2,7 +2,7 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import type { ReceivedAnnouncement, Tool, Use } from "../../../protocol/api/index.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
-import { type ConsumerReport, type SeenClient, truncateText } from "./report.ts";
+import { type SeenClient, type ToolReport, truncateText } from "./report.ts";
 import { type AnnouncementOutcome, ToolList } from "./tool-list.ts";
 
 /** The maximum number of clients that are recorded as waiting for changes. Any more are not listed. */
@@ -50,7 +50,7 @@ interface LookupPeriod {
  * Tracks the programs that use this agent: clients that wait for changes, DNS clients, and disco's own tools (such as
  * the registrator), which announce their state periodically.
  */
-export class ConsumerLog {
+export class ToolLog {
 	readonly #clock: Clock;
 	readonly #node: string;
 	readonly #watchers = new Map<string, Watcher>();
@@ -205,7 +205,7 @@ export class ConsumerLog {
 		if (this.#watchers.size + this.#lookups.size !== countBefore) this.#clientsVersion++;
 	}
 
-	report(): ConsumerReport & { readonly SentMs: number } {
+	report(): ToolReport & { readonly SentMs: number } {
 		const nowMs = this.#clock.nowMs();
 		const watchers = [...this.#watchers.values()].map(({ client, waiting, lastSeenMs }) => ({
 			...client,

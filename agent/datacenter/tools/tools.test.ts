@@ -4,7 +4,7 @@ import type { ToolFile } from "../../../protocol/api/index.ts";
 import { checkContent, read, registration, serviceContent, startServer, write } from "../testing/test-server.ts";
 import { encodeRenewal } from "./report.ts";
 import { dependsOn } from "./tool-endpoints.ts";
-import { ConsumerLog } from "./tool-log.ts";
+import { ToolLog } from "./tool-log.ts";
 
 const watching = {
 	use: { Kind: "service", Name: "web" },
@@ -37,7 +37,7 @@ const tool = {
 
 it("keeps a client between two requests, and forgets it later", async () => {
 	const clock = new FakeClock();
-	const log = new ConsumerLog(clock, "n1");
+	const log = new ToolLog(clock, "n1");
 	const end = log.recordWatch(watching);
 	await clock.advanceAsync(300_000);
 	log.prune();
@@ -56,7 +56,7 @@ it("keeps a client between two requests, and forgets it later", async () => {
 
 it("moves the times of a tool on another machine to its own clock", () => {
 	const clock = new FakeClock();
-	const log = new ConsumerLog(clock, "n1");
+	const log = new ToolLog(clock, "n1");
 	const nowMs = clock.nowMs();
 	const step = { Name: "render", StartUs: 5_000_000, EndUs: 6_000_000 } as const;
 	const change = { Service: "web", Instance: "", Target: "", Since: 1, Index: 2, Steps: [step] };
@@ -81,7 +81,7 @@ it("moves the times of a tool on another machine to its own clock", () => {
 
 it("cuts all texts that a client can choose", () => {
 	const long = "1".repeat(100_000);
-	const log = new ConsumerLog(new FakeClock(), "n1");
+	const log = new ToolLog(new FakeClock(), "n1");
 	log.recordWatch({ ...watching, request: long, address: long, userAgent: long });
 	log.recordWatch({ ...watching, request: long, address: long, userAgent: `${long}2` });
 	const [client, ...others] = log.report().Clients;
@@ -91,7 +91,7 @@ it("cuts all texts that a client can choose", () => {
 
 it("records a DNS client once in ten seconds, and forgets the one that was not seen for the longest time", async () => {
 	const clock = new FakeClock();
-	const log = new ConsumerLog(clock, "n1");
+	const log = new ToolLog(clock, "n1");
 	const { left } = log.period;
 	const look = (name: string) => log.recordLookup({ Kind: "service", Name: name }, name, "10.0.0.9");
 	look("a");
@@ -127,7 +127,7 @@ it("says for which services, nodes and keys a request matters", () => {
 it("shows the service at a client's address, and the files that a tool makes from a key", async () => {
 	const { endpoints, clock } = await startServer();
 	await endpoints.catalog.register(registration("n2", { address: "10.0.0.9", service: serviceContent("shop") }), write);
-	const log = new ConsumerLog(clock, "n1");
+	const log = new ToolLog(clock, "n1");
 	log.recordWatch(watching);
 	log.recordWatch({
 		request: "/v1/kv/app/web.json",
@@ -137,16 +137,16 @@ it("shows the service at a client's address, and the files that a tool makes fro
 		use: { Kind: "key", Name: "app/web.json" },
 	});
 	log.recordAnnouncement(tool, "127.0.0.1");
-	await endpoints.consumers.report("n1", JSON.stringify(log.report()), write);
+	await endpoints.tools.report("n1", JSON.stringify(log.report()), write);
 
-	const users = await endpoints.consumers.list({ Kind: "service", Name: "web" }, read);
+	const users = await endpoints.tools.consumers({ Kind: "service", Name: "web" }, read);
 	expect(users.value).toMatchObject([{ Client: "curl/8", Host: "n2", Node: "n1", Service: "shop" }]);
-	const readers = await endpoints.consumers.list({ Kind: "key", Name: "app/web.json" }, read);
+	const readers = await endpoints.tools.consumers({ Kind: "key", Name: "app/web.json" }, read);
 	expect(readers.value).toMatchObject([{ Host: "lb-1", Files: [{ Destination: "/etc/a" }] }]);
-	expect((await endpoints.consumers.tools(read)).value).toMatchObject([{ Name: "disco-template", Node: "n1" }]);
+	expect((await endpoints.tools.list(read)).value).toMatchObject([{ Name: "disco-template", Node: "n1" }]);
 
 	await clock.advanceAsync(91_000);
-	expect((await endpoints.consumers.list({ Kind: "service", Name: "web" }, read)).value).toEqual([]);
+	expect((await endpoints.tools.consumers({ Kind: "service", Name: "web" }, read)).value).toEqual([]);
 });
 
 it("limits traces only after other changes are left out", async () => {
@@ -167,7 +167,7 @@ it("limits traces only after other changes are left out", async () => {
 	await endpoints.catalog.register(registration("n1", { service: serviceContent("db") }), write);
 
 	const traces = async (question: { readonly service?: string; readonly untilMs?: number }) =>
-		(await endpoints.consumers.traces({ ...question, limit: 1 }, read)).value.map(({ Service }) => Service);
+		(await endpoints.tools.traces({ ...question, limit: 1 }, read)).value.map(({ Service }) => Service);
 	// The most recent change is to the node's check.
 	expect(await traces({ service: "web" })).toEqual(["web"]);
 	expect(await traces({ untilMs })).toEqual(["web"]);
@@ -175,29 +175,25 @@ it("limits traces only after other changes are left out", async () => {
 
 it("passes problems, causes and warnings on, keeps the clients after a report without them, and forgets tools in time", async () => {
 	const { endpoints, clock } = await startServer();
-	const log = new ConsumerLog(clock, "n1");
+	const log = new ToolLog(clock, "n1");
 	log.recordWatch(watching);
-	await endpoints.consumers.report("n1", JSON.stringify(log.report()), write);
+	await endpoints.tools.report("n1", JSON.stringify(log.report()), write);
 
 	const state = {
 		Problems: [{ Code: "of-a-newer-tool", Text: "why", Advice: "do" }],
 		Routes: [{ Address: "a.test", Cause: "invalid", Warnings: ["no effect"] }],
 	};
-	await endpoints.consumers.report(
-		"n1",
-		JSON.stringify({ Tools: [{ ...tool, ...state }], ToolsValidMs: 6_000 }),
-		write,
-	);
+	await endpoints.tools.report("n1", JSON.stringify({ Tools: [{ ...tool, ...state }], ToolsValidMs: 6_000 }), write);
 
-	expect((await endpoints.consumers.tools(read)).value).toMatchObject([state]);
+	expect((await endpoints.tools.list(read)).value).toMatchObject([state]);
 	await clock.advanceAsync(7_000);
-	expect((await endpoints.consumers.tools(read)).value).toEqual([]);
-	expect((await endpoints.consumers.list(watching.use, read)).value).toHaveLength(1);
+	expect((await endpoints.tools.list(read)).value).toEqual([]);
+	expect((await endpoints.tools.consumers(watching.use, read)).value).toHaveLength(1);
 });
 
 it("the leader extends only the report that a renewal names", async () => {
 	const { endpoints, clock } = await startServer();
-	const report = async (encoded: string) => endpoints.consumers?.report("n1", encoded, write);
+	const report = async (encoded: string) => endpoints.tools?.report("n1", encoded, write);
 	await expect(report(encodeRenewal(1))).rejects.toThrow();
 	await report(JSON.stringify({ SentMs: 1, Tools: [tool], ToolsValidMs: 6_000 }));
 
@@ -206,12 +202,12 @@ it("the leader extends only the report that a renewal names", async () => {
 	await report(encodeRenewal(1));
 
 	clock.advance(5_000);
-	expect((await endpoints.consumers?.tools(read))?.value).toHaveLength(1);
+	expect((await endpoints.tools?.list(read))?.value).toHaveLength(1);
 });
 
 it("keeps a tool with a held renewal through its updates, and notices within 30 seconds that it hangs", async () => {
 	const clock = new FakeClock();
-	const log = new ConsumerLog(clock, "n1");
+	const log = new ToolLog(clock, "n1");
 	const StartedAt = new Date(0).toISOString();
 	const tool = { Name: "tool", ID: "1", Host: "", Version: "", StartedAt, Ready: true, Files: [], ValidMs: 5_000 };
 	const countAfter = (ms: number) => clock.advanceAsync(ms).then(() => log.tools().length);
@@ -229,7 +225,7 @@ it("keeps a tool with a held renewal through its updates, and notices within 30 
 });
 
 it("does not count new traffic figures as a change of a tool's state", () => {
-	const log = new ConsumerLog(new FakeClock(), "n1");
+	const log = new ToolLog(new FakeClock(), "n1");
 	const announce = (Requests: number, State: "ok" | "down") => {
 		const Traffic = { Requests, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
 		const Instances = [{ ID: "a", Node: "n1", Address: "", State: "ready", Problem: "", Traffic } as const];

@@ -46,8 +46,8 @@ export interface Identity {
 	 */
 	readonly stage?: ClusterStage;
 	/**
-	 * Identifies the backup restore that created the agent's cluster (see protocol/api/incarnation.ts). Absent if the cluster
-	 * was never restored.
+	 * Identifies the backup restore that created the agent's cluster (see protocol/api/incarnation.ts). Absent if the
+	 * cluster was never restored.
 	 */
 	readonly incarnation?: number;
 	/**

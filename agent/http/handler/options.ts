@@ -3,9 +3,9 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { SocketPermissions } from "../../../lib/node/index.ts";
 import type { TlsFiles } from "../../../lib/tls/index.ts";
-import type { DnsAnswer, DnsQuestionType, NotifyResult, Verdict } from "../../../protocol/api/index.ts";
+import type { ClusterStatus, DnsAnswer, DnsQuestionType, NotifyResult } from "../../../protocol/api/index.ts";
 import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
-import type { ConsumerLog } from "../../datacenter/index.ts";
+import type { ToolLog } from "../../datacenter/index.ts";
 import type { ChangeListener, Endpoints, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
 import type { Authorizer, PermissionsSource } from "../../security/policy/index.ts";
@@ -104,7 +104,7 @@ export type DnsLookup = (name: string, type: DnsQuestionType, token: string) => 
 /**
  * Computes the cluster's status from the data that a token may see. Fails only if another datacenter does not respond.
  */
-export type ComputeVerdict = (request: {
+export type ComputeStatus = (request: {
 	readonly endpoints: Endpoints;
 	readonly token: string;
 	readonly permissions: Authorizer;
@@ -116,7 +116,7 @@ export type ComputeVerdict = (request: {
 	readonly clockAheadMs?: number | undefined;
 	/** Whether to include the balancers' routes in the result. */
 	readonly withRoutes?: boolean;
-}) => Promise<Verdict>;
+}) => Promise<ClusterStatus>;
 
 /** Lets a server cache responses and share them between clients. */
 export interface CacheOptions {
@@ -186,7 +186,7 @@ export interface HttpServerOptions {
 	/** Serves `/v1/disco/dns`. Without it, that endpoint rejects all lookups. */
 	readonly dnsLookup?: DnsLookup;
 	/** Computes the cluster's status for `/v1/disco/verdict`. Without it, that endpoint returns 404. */
-	readonly computeVerdict?: ComputeVerdict | undefined;
+	readonly computeStatus?: ComputeStatus | undefined;
 	/** Sends a sample notification to the receivers in `DISCO_NOTIFY`. Undefined if there are none. */
 	readonly sendSample?: (() => Promise<readonly NotifyResult[]>) | undefined;
 	/** Returns the body of `GET /v1/disco/dev`, which the web UI shows. Absent outside of `disco dev`. */
@@ -198,7 +198,7 @@ export interface HttpServerOptions {
 	/** Decides when requests run if the agent is busy (default: a separate queue for HTTP requests). */
 	readonly queue?: FairQueue;
 	/** Records the programs that wait for changes. Without it, nothing is recorded. */
-	readonly consumers?: ConsumerLog | undefined;
+	readonly toolLog?: ToolLog | undefined;
 	/** Receives a description of each write. Without it, writes are not recorded. */
 	readonly audit?: RecordWrite | undefined;
 	readonly logger: Logger;

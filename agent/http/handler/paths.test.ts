@@ -19,8 +19,8 @@ describe("checkRequestPath", () => {
 		["/v1/kv/%C2%A0", { kind: "refused", why: "" }],
 		["/v1/kv/%zz", { kind: "refused", why: "400 Bad Request" }],
 		["/v1/kv/%ff", { kind: "refused", why: "The path is not valid UTF-8.\n" }],
-	])("%s", (path, verdict) => {
-		expect(checkRequestPath(path)).toEqual(verdict);
+	])("%s", (path, expected) => {
+		expect(checkRequestPath(path)).toEqual(expected);
 	});
 
 	it("never sends in a circle: a clean path stays", () => {

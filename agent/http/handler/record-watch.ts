@@ -1,5 +1,5 @@
 import type { Use } from "../../../protocol/api/index.ts";
-import type { ConsumerLog } from "../../datacenter/index.ts";
+import type { ToolLog } from "../../datacenter/index.ts";
 import type { ApiRequest, Context } from "./route.ts";
 
 /** The routes whose blocking queries reveal what a client depends on, and the kind of dependency. */
@@ -33,10 +33,10 @@ const webUiClientName = "disco-ui";
 export function recordWatch(
 	route: string,
 	request: Pick<ApiRequest, "item" | "query" | "headers" | "clientAddress">,
-	{ consumers, config }: { readonly consumers: ConsumerLog | undefined; readonly config: Context["config"] },
+	{ toolLog, config }: { readonly toolLog: ToolLog | undefined; readonly config: Context["config"] },
 ): (() => void) | undefined {
 	const kind = watchedRoutes.get(route);
-	if (kind === undefined || consumers === undefined) return undefined;
+	if (kind === undefined || toolLog === undefined) return undefined;
 
 	const { item, query, headers } = request;
 	const datacenter = query.first("dc") ?? "";
@@ -44,7 +44,7 @@ export function recordWatch(
 	const isForOtherDatacenter = datacenter !== "" && datacenter !== config.datacenter;
 	if (tool === webUiClientName || isForOtherDatacenter) return undefined;
 
-	return consumers.recordWatch({
+	return toolLog.recordWatch({
 		use: describeUse(kind, route, request),
 		request: route + item,
 		address: request.clientAddress(),

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Decoder, ParsedBody } from "../../../lib/json/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { ConsumerLog } from "../../datacenter/index.ts";
+import type { ToolLog } from "../../datacenter/index.ts";
 import type { EndSignal, GuardedEndpoints, WatchSet } from "../../endpoints/index.ts";
 import type { LocalAgent, MemberPool } from "../../local/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
@@ -154,7 +154,7 @@ export interface Context {
 	/** Rate-limits each client's failed logins. */
 	readonly logins: ClientRates;
 	/** Records the programs that depend on this agent's data. Absent with `-compat`. */
-	readonly consumers: ConsumerLog | undefined;
+	readonly toolLog: ToolLog | undefined;
 	readonly logger: Logger;
 	readonly clock: HttpServerOptions["clock"];
 }

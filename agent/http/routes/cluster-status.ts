@@ -3,15 +3,15 @@ import { problemsPerCodeMax } from "../../../status/finding.ts";
 import { firstOfEachCode } from "../../../status/status.ts";
 import { allowAll, anonymousToken } from "../../security/policy/index.ts";
 import { badRequest } from "../handler/failures.ts";
-import type { ComputeVerdict } from "../handler/options.ts";
+import type { ComputeStatus } from "../handler/options.ts";
 import { empty, json } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { agentReadPermission } from "./agent/agent.ts";
 
 /** `/v1/disco/verdict` (disco only) reports the cluster's status: the problems that the token is allowed to see. */
-export function verdictRoutes(computeVerdict: ComputeVerdict | undefined): readonly Route[] {
+export function clusterStatusRoutes(computeStatus: ComputeStatus | undefined): readonly Route[] {
 	async function handle(request: ApiRequest, context: Context) {
-		if (computeVerdict === undefined) return empty(404);
+		if (computeStatus === undefined) return empty(404);
 
 		const { query, authorizer: permissions } = request;
 		const limit = parseNumberParameter(request, "limit") ?? problemsPerCodeMax;
@@ -19,7 +19,7 @@ export function verdictRoutes(computeVerdict: ComputeVerdict | undefined): reado
 		// The name is undefined if the caller needs no permission to read this agent.
 		const agentName = agentReadPermission.of(request, context);
 
-		const verdict = await computeVerdict({
+		const status = await computeStatus({
 			endpoints: context.endpoints,
 			// Servers report that ACLs filtered a result only if the request has a token, so pass the anonymous token
 			// explicitly if ACLs are enabled.
@@ -31,7 +31,7 @@ export function verdictRoutes(computeVerdict: ComputeVerdict | undefined): reado
 			withRoutes: query.has("routes"),
 		});
 
-		return json({ ...verdict, Problems: firstOfEachCode(verdict.Problems, limit) } as unknown as Encodable);
+		return json({ ...status, Problems: firstOfEachCode(status.Problems, limit) } as unknown as Encodable);
 	}
 
 	return [

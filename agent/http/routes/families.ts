@@ -13,7 +13,7 @@ type OptionalFamily =
 	| "authority"
 	| "agents"
 	| "timeline"
-	| "consumers"
+	| "tools"
 	| "enrollment"
 	| "internal";
 

@@ -28,8 +28,8 @@ export const requestRoutes: readonly Route[] = [
 		},
 		bodyBytesMax: turnBytesMax,
 		methods: {
-			GET: { permission: "guarded", calls: ["consumers.requests"], handle: listRequests },
-			PUT: { permission: "guarded", calls: ["consumers.balancerTurn"], handle: exchangeWithBalancer, body: turnBody },
+			GET: { permission: "guarded", calls: ["tools.requests"], handle: listRequests },
+			PUT: { permission: "guarded", calls: ["tools.balancerTurn"], handle: exchangeWithBalancer, body: turnBody },
 		},
 	},
 	{
@@ -41,12 +41,12 @@ export const requestRoutes: readonly Route[] = [
 				query: ["dc", "route", "service", "view", "probe", "uploads"],
 			},
 		},
-		methods: { GET: { permission: "guarded", calls: ["consumers.traffic"], handle: readTraffic } },
+		methods: { GET: { permission: "guarded", calls: ["tools.traffic"], handle: readTraffic } },
 	},
 ];
 
 async function readTraffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const result = await requireFamily(endpoints, "consumers").traffic(
+	const result = await requireFamily(endpoints, "tools").traffic(
 		parseTrafficParameters(request),
 		leaderReadOptions(request),
 	);
@@ -87,7 +87,7 @@ async function listRequests(request: ApiRequest, { endpoints }: Context): Promis
 		throw badRequest(errorMessage(error));
 	}
 
-	const result = await requireFamily(endpoints, "consumers").requests(logQuery, leaderReadOptions(request));
+	const result = await requireFamily(endpoints, "tools").requests(logQuery, leaderReadOptions(request));
 	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
@@ -109,6 +109,6 @@ async function exchangeWithBalancer(request: ApiRequest, { endpoints, config, lo
 
 	const maxWaitMs = request.query.first("wait") ? Math.min(readOptions(request).maxWaitMs, turnWaitMs) : 0;
 	const options = { ...leaderReadOptions(request), minIndex: 1, maxWaitMs, signal: request.signal() };
-	const result = await requireFamily(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);
+	const result = await requireFamily(endpoints, "tools").balancerTurn(config.nodeName, turn, options);
 	return json(result.value as unknown as Encodable);
 }

@@ -26,7 +26,7 @@ import { agentTokenRoutes } from "./agent/token.ts";
 import { agentsRoutes } from "./agents.ts";
 import { catalogRoutes } from "./catalog.ts";
 import { clusterStageRoutes } from "./cluster-stage.ts";
-import { verdictRoutes } from "./cluster-status.ts";
+import { clusterStatusRoutes } from "./cluster-status.ts";
 import { connectCaRoutes } from "./connect-ca.ts";
 import { coordinateRoutes } from "./coordinate.ts";
 import { discoInstancesRoutes } from "./disco-instances.ts";
@@ -58,7 +58,7 @@ import { sessionRoutes } from "./session.ts";
 import { snapshotRoutes } from "./snapshot.ts";
 import { statusRoutes } from "./status.ts";
 import { timelineRoutes } from "./timeline.ts";
-import { consumerRoutes } from "./tools.ts";
+import { toolRoutes } from "./tools.ts";
 import { uiDirRoutes } from "./ui/directory.ts";
 import { devRoutes, uiRoutes } from "./ui/ui.ts";
 
@@ -93,7 +93,7 @@ export function createRoutes(options: HttpServerOptions): readonly Route[] {
 		...healthRoutes,
 		...internalUiRoutes,
 		...searchRoutes,
-		...verdictRoutes(options.computeVerdict),
+		...clusterStatusRoutes(options.computeStatus),
 		notifyRoute(options),
 		...kvRoutes(valueBytesMax),
 		...kvHistoryRoutes,
@@ -130,7 +130,7 @@ export function createRoutes(options: HttpServerOptions): readonly Route[] {
 				...agentCertificatesRoutes,
 				...logLevelRoutes,
 				...operatorUsageRoutes,
-				...consumerRoutes,
+				...toolRoutes,
 				...requestRoutes,
 				...aclTemplatedPolicyRoutes,
 			];

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
 import { createClient } from "../../../client/index.ts";
-import { ConsumerLog } from "../../datacenter/index.ts";
+import { ToolLog } from "../../datacenter/index.ts";
 import { write } from "../../datacenter/testing/test-server.ts";
 import {
 	initialManagement,
@@ -24,10 +24,10 @@ async function start() {
 	const parts = { datacenter: "dc1", clock, defaultPolicy: "deny", hash: String } as const;
 	const permissions = createServerPermissions({ ...parts, tables: () => store.acl });
 	const guard = { datacenter: "dc1", permissions, state: store, filters: responseFilters, keyListPolicy: false };
-	const consumers = new ConsumerLog(clock, "n1");
+	const toolLog = new ToolLog(clock, "n1");
 	const { base } = await agent(
 		{ defaultAclPolicy: "deny" },
-		{ permissions, consumers, endpoints: guardEndpoints(own, guard) },
+		{ permissions, toolLog, endpoints: guardEndpoints(own, guard) },
 	);
 
 	async function announce(ID: string, secret: string, Uses: readonly object[] = []) {
@@ -35,7 +35,7 @@ async function start() {
 		return (await put(`${base}/v1/disco/announce`, body, { "X-Consul-Token": secret })).status;
 	}
 
-	return { base, acl, announce, listed: () => consumers.report().Tools.map(({ ID }) => ID) };
+	return { base, acl, announce, listed: () => toolLog.report().Tools.map(({ ID }) => ID) };
 }
 
 it("lists no tool without a token, even if it can work without one", async () => {

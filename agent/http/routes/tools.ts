@@ -23,7 +23,7 @@ const subjectKinds = ["service", "node", "key", "prefix"] as const;
  * The endpoints for consumers, which are the programs that depend on a service, node or key, and for disco's tools,
  * which announce their state to an agent. Only disco has these endpoints.
  */
-export const consumerRoutes: readonly Route[] = [
+export const toolRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/consumers",
 		about: {
@@ -32,12 +32,12 @@ export const consumerRoutes: readonly Route[] = [
 				query: ["dc", "service", "node", "key", "prefix"],
 			},
 		},
-		methods: { GET: { permission: "guarded", calls: ["consumers.list"], handle: listConsumers } },
+		methods: { GET: { permission: "guarded", calls: ["tools.consumers"], handle: listConsumers } },
 	},
 	{
 		path: "/v1/disco/tools",
 		about: { GET: { summary: "List the tools that have announced themselves to any agent", query: ["dc"] } },
-		methods: { GET: { permission: "guarded", calls: ["consumers.tools"], handle: listTools } },
+		methods: { GET: { permission: "guarded", calls: ["tools.list"], handle: listTools } },
 	},
 	{
 		path: "/v1/disco/traces",
@@ -47,7 +47,7 @@ export const consumerRoutes: readonly Route[] = [
 				query: ["dc", "service", "limit"],
 			},
 		},
-		methods: { GET: { permission: "guarded", calls: ["consumers.traces"], handle: listTraces } },
+		methods: { GET: { permission: "guarded", calls: ["tools.traces"], handle: listTraces } },
 	},
 	{
 		path: "/v1/disco/announce",
@@ -68,12 +68,12 @@ export function leaderReadOptions(request: ApiRequest) {
 }
 
 async function listConsumers(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const result = await requireFamily(endpoints, "consumers").list(parseSubject(request), leaderReadOptions(request));
+	const result = await requireFamily(endpoints, "tools").consumers(parseSubject(request), leaderReadOptions(request));
 	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
 async function listTools(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const result = await requireFamily(endpoints, "consumers").tools(leaderReadOptions(request));
+	const result = await requireFamily(endpoints, "tools").list(leaderReadOptions(request));
 	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
@@ -85,7 +85,7 @@ async function listTraces(request: ApiRequest, { endpoints }: Context): Promise<
 	const limit = /^\d{1,9}$/.test(limitText) ? Math.min(Number(limitText), tracesMax) : 0;
 	if (limit < 1) throw badRequest(`Invalid value for limit; expected a number from 1 to ${tracesMax}`);
 
-	const result = await requireFamily(endpoints, "consumers").traces({ service, limit }, leaderReadOptions(request));
+	const result = await requireFamily(endpoints, "tools").traces({ service, limit }, leaderReadOptions(request));
 	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
@@ -108,7 +108,7 @@ function parseSubject({ query }: ApiRequest): Use {
  * Records a tool's announcement. With `?renew`, extends an earlier announcement instead, so that no body is needed.
  * With `?hold` as well, the response waits until the next renewal is due.
  */
-function announce(request: ApiRequest, { consumers: log, config }: Context): Reply | Promise<Reply> {
+function announce(request: ApiRequest, { toolLog: log, config }: Context): Reply | Promise<Reply> {
 	const { accessorId } = request.caller;
 	const isAnonymous = accessorId === anonymousToken.accessorId;
 	const owner = isAnonymous ? "" : accessorId;

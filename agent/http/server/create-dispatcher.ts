@@ -27,7 +27,7 @@ export function createDispatcher(
 		if (headers[1] !== defaultAclPolicy) headers = commonHeaders(options);
 		return headers;
 	};
-	const toolHeaders = options.consumers === undefined ? [] : ["X-Disco-Announce", "true"];
+	const toolHeaders = options.toolLog === undefined ? [] : ["X-Disco-Announce", "true"];
 
 	return {
 		options,
@@ -93,7 +93,7 @@ function createContext(options: HttpServerOptions, ownCertificates: Context["own
 		cluster: options.cluster,
 		ownCertificates,
 		cachedRequests: new BoundedMap({ entriesMax: cachedRequestsMax }),
-		consumers: options.consumers,
+		toolLog: options.toolLog,
 		logins: new ClientRates(options.clock),
 		logger: options.logger,
 		clock: options.clock,

@@ -37,7 +37,7 @@ function createCountingCache(store: () => CacheOptions["store"], mayServeReads: 
  * expire.
  */
 export async function countedAgent(
-	settings: { readonly mayServeReads?: () => boolean } & Pick<Partial<HttpServerOptions>, "logger" | "consumers"> = {},
+	settings: { readonly mayServeReads?: () => boolean } & Pick<Partial<HttpServerOptions>, "logger" | "toolLog"> = {},
 ) {
 	const { mayServeReads, ...options } = settings;
 	const metrics = createMetrics(nodeClock);

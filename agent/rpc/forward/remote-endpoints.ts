@@ -16,7 +16,7 @@ import { sessionClient } from "./families/session.ts";
 import { snapshotClient } from "./families/snapshot.ts";
 import { statusClient } from "./families/status.ts";
 import { timelineClient } from "./families/timeline.ts";
-import { consumersClient } from "./families/tools.ts";
+import { toolsClient } from "./families/tools.ts";
 import { txnClient } from "./families/txn.ts";
 
 /**
@@ -44,7 +44,7 @@ export function remoteEndpoints(
 		authority: caClient(caller),
 		agents: agentsClient(caller),
 		timeline: timelineClient(caller),
-		consumers: consumersClient(caller),
+		tools: toolsClient(caller),
 		enrollment: enrollmentClient(caller),
 		acl: aclClient(caller),
 		snapshot: snapshotClient({ network, clock, datacenter: caller.datacenter, address: () => caller.address() }),

@@ -18,7 +18,7 @@ import { queryServed } from "./families/query.ts";
 import { sessionServed } from "./families/session.ts";
 import { statusServed } from "./families/status.ts";
 import { timelineServed } from "./families/timeline.ts";
-import { consumersServed } from "./families/tools.ts";
+import { toolsServed } from "./families/tools.ts";
 import { txnServed } from "./families/txn.ts";
 import { unsupportedMethods } from "./families/unsupported-methods.ts";
 import type { RecoveryReport } from "./request-recoveries.ts";
@@ -77,7 +77,7 @@ export function createServedMethods(
 		...enrollmentServed(endpoints),
 		...internalServed(endpoints, options),
 		...keyringServed(endpoints, options),
-		...consumersServed(endpoints),
+		...toolsServed(endpoints),
 		...unsupportedMethods,
 		// These come last, so that they override the entries in `unsupportedMethods` for features that are enabled.
 		...caServed(endpoints, options),

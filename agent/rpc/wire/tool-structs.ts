@@ -2,11 +2,11 @@ import { bool, string, struct, u64 } from "../../../lib/msgpack/index.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 
 /**
- * The RPC messages about consumers, the programs that use the agents. They exist only in disco. Reports, queries and
- * results are JSON strings, in the same format as in the HTTP API.
+ * The RPC messages about the tools and other programs that use the agents. They exist only in disco. Reports, queries
+ * and results are JSON strings, in the same format as in the HTTP API.
  */
-export const reportConsumersRequest = struct({ Datacenter: string, Node: string, Report: string, Token: string });
-export const reportConsumersResponse = struct({ Updatable: bool });
+export const reportToolsRequest = struct({ Datacenter: string, Node: string, Report: string, Token: string });
+export const reportToolsResponse = struct({ Updatable: bool });
 export const consumersRequest = struct({ Datacenter: string, Kind: string, Name: string, ...queryOptions });
 export const consumersResponse = struct({ Consumers: string, ...queryMeta });
 export const tracesRequest = struct({

@@ -47,8 +47,8 @@ export class SimulatedSite {
 	failures = 0;
 	/** The longest time that a visitor has waited, with or without a response. */
 	longestWaitMs = 0;
-	/** Records each change of `verdict`, with its time. */
-	readonly verdicts: { readonly verdict: string; readonly atMs: number }[] = [];
+	/** Records each change of `status`, with its time. */
+	readonly statusChanges: { readonly status: string; readonly atMs: number }[] = [];
 	probes = 0;
 	application: Application;
 	/** Returns the status with which the forward auth service responds to a client. */
@@ -74,8 +74,9 @@ export class SimulatedSite {
 			onEvent: (event) => this.events.push(event),
 			onEjections: () => this.#watch.follow(this.#served()),
 			onProblem: () => {
-				const { verdict } = this;
-				if (verdict !== this.verdicts.at(-1)?.verdict) this.verdicts.push({ verdict, atMs: this.clock.monotonicMs() });
+				const { status } = this;
+				if (status !== this.statusChanges.at(-1)?.status)
+					this.statusChanges.push({ status, atMs: this.clock.monotonicMs() });
 			},
 		});
 		this.every(readingMs, () => {
@@ -109,7 +110,7 @@ export class SimulatedSite {
 		return this.#watch.meter.total.report;
 	}
 
-	get verdict(): "all right" | "warning" | "down" | "ejected" {
+	get status(): "all right" | "warning" | "down" | "ejected" {
 		if (this.problem !== undefined) return this.problem.isDown ? "down" : "warning";
 		return [...(this.#watch.ejected?.values() ?? [])].some(Boolean) ? "ejected" : "all right";
 	}

@@ -5,7 +5,7 @@ import { showInvisible } from "../../../lib/text/index.ts";
 import { balancerCodes, type Problem } from "../../../protocol/api/index.ts";
 import { certificateText, type MergedRoute, mergeRoutes } from "../../../protocol/routes/index.ts";
 import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../protocol/routes/local-routes.ts";
-import { readVerdict } from "../../../status/client/read-status.ts";
+import { readStatus } from "../../../status/client/read-status.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
@@ -88,12 +88,12 @@ interface RoutesState {
 }
 
 async function readRoutes(client: Client): Promise<RoutesState> {
-	const verdict = await readVerdict(client, { routes: true }).catch((error: unknown) => {
+	const status = await readStatus(client, { routes: true }).catch((error: unknown) => {
 		// Consul has no status, and no balancer reports to it.
 		if (isHttpStatus(error, 404)) return undefined;
 		throw error;
 	});
-	const { Routes: routes = [], Balancers: balancers = [], Problems: allProblems = [] } = verdict ?? {};
+	const { Routes: routes = [], Balancers: balancers = [], Problems: allProblems = [] } = status ?? {};
 
 	// Report only the problems that affect the list of routes: those of the balancers, a missing leader (then only the
 	// queried agent's balancers are known), and a limited token if it may be the reason for an empty list.

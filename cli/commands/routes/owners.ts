@@ -2,7 +2,7 @@ import { afterRemoval, placeName, primaryName, readOwners, toPrimary, withStandb
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../protocol/routes/index.ts";
-import { readVerdict } from "../../../status/client/read-status.ts";
+import { readStatus } from "../../../status/client/read-status.ts";
 
 const releaseAttemptsMax = 3;
 
@@ -12,7 +12,7 @@ export const projectFlag = {
 
 /** Returns the routes that the balancers report at an address, with any scheme. */
 export async function readRoutesAt(client: Client, address: RouteAddress, project: string | undefined) {
-	const { Routes: routes = [] } = await readVerdict(client, { routes: true });
+	const { Routes: routes = [] } = await readStatus(client, { routes: true });
 	return routes.filter(({ Address, Project }) => matchesAddress(Address, address) && (!project || Project === project));
 }
 

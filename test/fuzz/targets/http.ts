@@ -22,11 +22,11 @@ export const target: Target = {
 		withEscapedUrl(input);
 		const [, url = ""] = input.toString("latin1").split(/[ \r\n]/, 2);
 		const [rawPath = "", search = ""] = withoutOrigin(url).split("?", 2);
-		const verdict = checkRequestPath(rawPath);
+		const checked = checkRequestPath(rawPath);
 
 		const query = parseQueryString(search);
 		nextPass();
-		if (verdict.kind === "moved" && cleanPath(verdict.location) !== verdict.location)
+		if (checked.kind === "moved" && cleanPath(checked.location) !== checked.location)
 			throw new Error("redirected twice");
 		if (query === undefined) return;
 

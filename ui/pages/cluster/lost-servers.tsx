@@ -24,7 +24,7 @@ export function LostServerCard({
 	const removedServer = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
 
 	return (
-		<div class="verdict critical">
+		<div class="status-card critical">
 			<div class="words">
 				<StateIcon state="critical" isSilent />
 				<h2>

@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { Problem } from "../../../protocol/api/index.ts";
 import { isCrashCode } from "../../../protocol/api/tools.ts";
 import { selectShownProblems } from "../../../status/shown-problems.ts";
-import { problems, services, verdict } from "../../api/situation.ts";
+import { problems, services, status } from "../../api/situation.ts";
 import { withShortDefaultReason } from "../../cause.ts";
 import { Section } from "../../components/page.tsx";
 import { Reason, StateText } from "../../components/state.tsx";
@@ -35,7 +35,7 @@ export function Attention() {
 
 	// The agent limits how many problems it lists, but counts all of them. If a count exceeds the listed number, some are
 	// missing.
-	const counts = verdict.value?.Counts ?? {};
+	const counts = status.value?.Counts ?? {};
 	const isTruncated = mainProblems.some(
 		({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length,
 	);

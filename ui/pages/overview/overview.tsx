@@ -1,6 +1,6 @@
 import { useLive } from "../../api/live.ts";
 import { readOverview } from "../../api/overview.ts";
-import { liveVerdict, lostServers } from "../../api/situation.ts";
+import { liveStatus, lostServers } from "../../api/situation.ts";
 import { Icon } from "../../components/icon.tsx";
 import { Heading, Loaded, Section, Skeleton } from "../../components/page.tsx";
 import { linkTo } from "../../router.ts";
@@ -8,7 +8,7 @@ import { isRoutine } from "../changes/change-list.ts";
 import { ChangeRows } from "../changes/change-rows.tsx";
 import { buildNodeStates } from "../nodes/node-states.ts";
 import { Attention } from "./attention.tsx";
-import { VerdictCard } from "./status-card.tsx";
+import { StatusCard } from "./status-card.tsx";
 import { Totals } from "./totals.tsx";
 
 const changesMax = 6;
@@ -18,7 +18,7 @@ export function OverviewPage() {
 	const live = useLive(readOverview).value;
 	const nodes = buildNodeStates(live.value?.nodes ?? [], lostServers.value);
 
-	if (liveVerdict.value.value === undefined && liveVerdict.value.failure === undefined) {
+	if (liveStatus.value.value === undefined && liveStatus.value.failure === undefined) {
 		return (
 			<>
 				<Heading text="Overview" />
@@ -29,7 +29,7 @@ export function OverviewPage() {
 
 	return (
 		<>
-			<VerdictCard />
+			<StatusCard />
 			<Loaded live={live}>{() => <Totals nodes={nodes} />}</Loaded>
 			<Attention />
 			{live.value !== undefined && (

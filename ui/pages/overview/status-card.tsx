@@ -1,5 +1,5 @@
 import { staleness } from "../../api/live.ts";
-import { headline, liveServers, liveVerdict, lostServers, routes, services, verdict } from "../../api/situation.ts";
+import { headline, liveServers, liveStatus, lostServers, routes, services, status } from "../../api/situation.ts";
 import { Icon } from "../../components/icon.tsx";
 import { Heading } from "../../components/page.tsx";
 import { StateIcon } from "../../components/state.tsx";
@@ -12,19 +12,19 @@ import { ReplaceButton } from "../cluster/lost-servers.tsx";
 import { serverRole } from "../cluster/servers.tsx";
 
 /** The top of the Overview: the overall status, an explanation, and the servers. */
-export function VerdictCard() {
+export function StatusCard() {
 	const [first] = lostServers.value;
 	const { state, text } = headline.value;
-	const hasNoLeader = verdict.value?.Counts["no-leader"] !== undefined;
+	const hasNoLeader = status.value?.Counts["no-leader"] !== undefined;
 
 	return (
-		<div class={`verdict current ${state}`}>
+		<div class={`status-card current ${state}`}>
 			<div class="words">
 				<StateIcon state={state} isSilent />
 				<Heading text={text} tab={`${text} · Overview`} />
 				{hasNoLeader ? (
 					<p>Nothing can be changed until the cluster has a leader. See below for the cause and the next steps.</p>
-				) : first !== undefined && verdict.value !== undefined && staleness.value === undefined ? (
+				) : first !== undefined && status.value !== undefined && staleness.value === undefined ? (
 					<LossSummary first={first} />
 				) : (
 					<p>{explainState(state)}</p>
@@ -36,8 +36,8 @@ export function VerdictCard() {
 }
 
 function explainState(state: State): string {
-	if (verdict.value === undefined)
-		return `Failed to read the status: ${(staleness.value ?? liveVerdict.value.failure)?.message}`;
+	if (status.value === undefined)
+		return `Failed to read the status: ${(staleness.value ?? liveStatus.value.failure)?.message}`;
 	if (state === "none") return "The agent could not read everything, so problems may be missing.";
 
 	const toleranceSentence = describeTolerance(liveServers.value.value?.FailureTolerance);

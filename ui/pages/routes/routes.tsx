@@ -1,7 +1,7 @@
 import { balancerCodes } from "../../../protocol/api/problems.ts";
 import { certificateText, type MergedRoute } from "../../../protocol/routes/merge.ts";
 import { useDevProxy } from "../../api/dev.ts";
-import { balancers, liveVerdict, problems, routes } from "../../api/situation.ts";
+import { balancers, liveStatus, problems, routes } from "../../api/situation.ts";
 import { Command } from "../../components/copy.tsx";
 import { CloseButton, Dialog, showDialog } from "../../components/dialog.tsx";
 import { FilterBar } from "../../components/filter.tsx";
@@ -56,12 +56,12 @@ export function RoutesPage() {
 						</p>
 					),
 			)}
-			<Loaded live={liveVerdict.value}>
+			<Loaded live={liveStatus.value}>
 				{() => {
 					if (routes.value.length > 0) return <Routes />;
 					if (whyNoRoutes) return <p class="empty">{whyNoRoutes}</p>;
 					// Do not claim that no routes exist if a balancer has a problem, or if ACLs may be hiding them.
-					if (notices.length > 0 || liveVerdict.value.isPartial) return undefined;
+					if (notices.length > 0 || liveStatus.value.isPartial) return undefined;
 
 					if (settings.dev && balancers.value.length === 0)
 						return <p class="empty">The balancer of disco dev has not reported yet. Its terminal shows any error.</p>;

@@ -103,7 +103,7 @@ export async function dryRunRequest(
 		endpoints: endpoints === undefined ? context.endpoints : openToAll(endpoints),
 		local: readOnlyView(context.local),
 		pool: undefined,
-		consumers: undefined,
+		toolLog: undefined,
 		reload: rejectWrite,
 	};
 

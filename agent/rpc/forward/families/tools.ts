@@ -18,7 +18,7 @@ import {
 	turnBody,
 	turnBytesMax,
 } from "../../../datacenter/index.ts";
-import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
+import type { Endpoints, ToolEndpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { isUnknownMethod } from "../../wire/unknown-method.ts";
@@ -117,14 +117,14 @@ const balancerQueryDecoder = objectWith(
 	{ Traffic: trafficQueryDecoder },
 );
 
-/** Returns consumer endpoints that send each call to a server. */
-export function consumersClient(caller: Caller): ConsumerEndpoints {
+/** Returns tool endpoints that send each call to a server. */
+export function toolsClient(caller: Caller): ToolEndpoints {
 	return {
 		async report(node, encoded, options) {
-			const reply = await sendWrite(caller, methods.reportConsumers, { Node: node, Report: encoded }, options);
+			const reply = await sendWrite(caller, methods.reportTools, { Node: node, Report: encoded }, options);
 			return reply.Updatable;
 		},
-		list: ({ Kind, Name }, options) =>
+		consumers: ({ Kind, Name }, options) =>
 			sendRead(caller, methods.consumers, {
 				fields: { Kind, Name },
 				options,
@@ -150,7 +150,7 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 				extract: ({ Question }) =>
 					Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, balancerQueryDecoder),
 			}).catch(explainUnknownMethod),
-		tools: (options) =>
+		list: (options) =>
 			sendRead(caller, methods.tools, {
 				fields: {},
 				options,
@@ -172,22 +172,22 @@ function explainUnknownMethod(error: unknown): never {
 	throw new DiscoError("CONSUMERS_UNKNOWN", text, { cause: error });
 }
 
-/** Returns the RPC methods that receive the calls of `consumersClient` on a server. */
-export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
-	if (consumers === undefined) return [];
+/** Returns the RPC methods that receive the calls of `toolsClient` on a server. */
+export function toolsServed({ tools }: Endpoints): ServedMethod[] {
+	if (tools === undefined) return [];
 	return [
-		bindHandler(methods.reportConsumers, async (argument) => {
-			return { Updatable: await consumers.report(argument.Node, argument.Report, toWriteOptions(argument)) };
+		bindHandler(methods.reportTools, async (argument) => {
+			return { Updatable: await tools.report(argument.Node, argument.Report, toWriteOptions(argument)) };
 		}),
 		servedRead(
 			methods.consumers,
-			({ Kind, Name }, options) => consumers.list(parseSubject(Kind, Name), options),
+			({ Kind, Name }, options) => tools.consumers(parseSubject(Kind, Name), options),
 			(value) => ({ Consumers: JSON.stringify(value) }),
 		),
 		servedRead(
 			methods.requestLog,
 			({ Address, Route, After, Follow, Limit }, options) =>
-				consumers.requests({ Address, Route, After, Follow, Limit }, options),
+				tools.requests({ Address, Route, After, Follow, Limit }, options),
 			(value) => ({ Log: JSON.stringify(value) }),
 		),
 		servedRead(
@@ -197,7 +197,7 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 					Question,
 					trafficQueryDecoder,
 				);
-				return consumers.traffic(parseTrafficQuestion(Routes, Services, View, Probe, Uploads), options);
+				return tools.traffic(parseTrafficQuestion(Routes, Services, View, Probe, Uploads), options);
 			},
 			(value) => ({ Traffic: JSON.stringify(value) }),
 		),
@@ -206,19 +206,19 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 			async ({ Node, Turn }, options) => {
 				if (Turn.length > turnBytesMax)
 					throw new DiscoError("JSON_INVALID", `a balancer's reply is limited to ${turnBytesMax} bytes`);
-				return consumers.balancerTurn(Node, toBalancerTurn(turnBody(parseFirstJson(Turn), "")), options);
+				return tools.balancerTurn(Node, toBalancerTurn(turnBody(parseFirstJson(Turn), "")), options);
 			},
 			(value) => ({ Question: value === null ? "" : JSON.stringify(value) }),
 		),
 		servedRead(
 			methods.tools,
-			(_, options) => consumers.tools(options),
+			(_, options) => tools.list(options),
 			(value) => ({ Tools: JSON.stringify(value) }),
 		),
 		servedRead(
 			methods.traces,
 			({ Service, SinceMs, Limit }, options) =>
-				consumers.traces(
+				tools.traces(
 					{ ...(Service === "" ? {} : { service: Service }), sinceMs: SinceMs, limit: Math.min(Limit, tracesMax) },
 					options,
 				),

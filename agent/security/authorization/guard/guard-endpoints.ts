@@ -178,7 +178,7 @@ function withoutWrites<Target extends Endpoints>(endpoints: Target): Target {
 
 	// `wrapMethods` wraps only the methods that can be forwarded to another server. `event.fire` and `operator.keyring`
 	// are not among them, so they are disabled separately below.
-	const { event, operator, consumers } = readOnly;
+	const { event, operator, tools } = readOnly;
 	const change = endpoints.kv.change?.bind(endpoints.kv);
 	const dryRunOptions = { isDryRun: true, consistency: "stale" } as const;
 	const planChange: KvEndpoints["change"] = (args, options) =>
@@ -189,17 +189,17 @@ function withoutWrites<Target extends Endpoints>(endpoints: Target): Target {
 		// Plan `kv.change` instead of rejecting it, because planning is what reveals the keys, and so the permissions, that
 		// it needs.
 		...(change === undefined ? {} : { kv: { ...readOnly.kv, change: planChange } }),
-		...(consumers === undefined ? {} : { consumers: withoutBalancerEffects(consumers) }),
+		...(tools === undefined ? {} : { tools: withoutBalancerEffects(tools) }),
 		...(event === undefined ? {} : { event: { ...event, fire: rejectWrite } }),
 		...(operator === undefined ? {} : { operator: { ...operator, keyring: rejectWrite } }),
 	};
 }
 
 /**
- * Removes the side effects that consumer reads have on balancers. A dry run must not wait for queries as a balancer
+ * Removes the side effects that reads of the tools have on balancers. A dry run must not wait for queries as a balancer
  * does, and must not make the balancers start logging all requests.
  */
-function withoutBalancerEffects(endpoints: NonNullable<Endpoints["consumers"]>): typeof endpoints {
+function withoutBalancerEffects(endpoints: NonNullable<Endpoints["tools"]>): typeof endpoints {
 	return {
 		...endpoints,
 		requests: (query, options) => endpoints.requests({ ...query, Follow: false, Limit: 0 }, options),

@@ -62,7 +62,7 @@ async function start() {
 	await own.event.fire({ name: "deploy", payload: bytes(""), nodeFilter: "", serviceFilter: "", tagFilter: "" }, write);
 
 	const reported = { Clients: [{ Use: { Kind: "service", Name: "web" } }], Tools: [{ Name: "disco-template" }] };
-	await own.consumers.report("n1", JSON.stringify(reported), write);
+	await own.tools.report("n1", JSON.stringify(reported), write);
 	await own.coordinate.update({ node: "n1", segment: "", coordinate }, write);
 
 	const content = { authority, sealedKey: "", domain: "consul" };

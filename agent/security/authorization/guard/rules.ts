@@ -11,7 +11,7 @@ import { queryRules } from "./query-rules.ts";
 import type { Rules } from "./rule.ts";
 import { sessionRules } from "./session-rules.ts";
 import { timelineRules } from "./timeline-rules.ts";
-import { consumerRules } from "./tool-rules.ts";
+import { toolRules } from "./tool-rules.ts";
 import { txnRules } from "./txn-rules.ts";
 
 /**
@@ -33,7 +33,7 @@ export const rules: Rules = {
 	authority: caRules,
 	agents: agentsRules,
 	timeline: timelineRules,
-	consumers: consumerRules,
+	tools: toolRules,
 	enrollment: enrollmentRules,
 	acl: aclRules,
 };

@@ -98,11 +98,11 @@ function mayReadTraffic(requester: Requester, { Service, Instances = [], History
  * The authorization rules for the endpoints that show how the cluster is used: which clients (consumers) read a
  * service, node or key, which of disco's tools are running, and which requests the balancers serve.
  */
-export const consumerRules: FamilyRules<"consumers"> = {
+export const toolRules: FamilyRules<"tools"> = {
 	// An agent already needs this permission to register its node.
 	report: { authorize: (requester, node) => requester.require(nodeWrite, node) },
 
-	list: {
+	consumers: {
 		authorize: (requester, { Kind, Name }: Use) => requester.require(readPermissions[Kind], Name),
 		redact: (requester, result, subject) => {
 			const readable = result.value.filter(
@@ -174,7 +174,7 @@ export const consumerRules: FamilyRules<"consumers"> = {
 		},
 	},
 
-	tools: {
+	list: {
 		redact: (requester, result) => {
 			// A cluster machine's own token may see the file states of every tool, because `disco status` must work with that
 			// token.

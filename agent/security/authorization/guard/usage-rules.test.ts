@@ -1,10 +1,10 @@
-// The rules of `consumer-rules.ts` and `timeline-rules.ts` without a server.
+// The rules of `tool-rules.ts` and `timeline-rules.ts` without a server.
 import { expect, test } from "vitest";
 import { deploymentKey } from "../../../../protocol/catalog/deployments.ts";
 import { routeKeys } from "../../../../protocol/routes/index.ts";
 import { neededBy, neededOf, requesterWith, runStep } from "./testing/rule-steps.ts";
 import { timelineRules } from "./timeline-rules.ts";
-import { consumerRules } from "./tool-rules.ts";
+import { toolRules } from "./tool-rules.ts";
 
 const state = {
 	enrollment: { admissions: () => [{ accessorIds: ["machine"] }] },
@@ -16,16 +16,16 @@ const state = {
 
 test.each([
 	["report", "n1", "node:write:n1"],
-	["list", { Kind: "service", Name: "a" }, "service:read:a"],
-	["list", { Kind: "node", Name: "a" }, "node:read:a"],
-	["list", { Kind: "prefix", Name: "a" }, "key:read:a"],
+	["consumers", { Kind: "service", Name: "a" }, "service:read:a"],
+	["consumers", { Kind: "node", Name: "a" }, "node:read:a"],
+	["consumers", { Kind: "prefix", Name: "a" }, "key:read:a"],
 	["traces", { service: "web" }, "service:read:web"],
 	["traces", {}, "service:read"],
 	["balancerTurn", {}, `key:write:${routeKeys.state}`],
 	["requests", {}, "service:read:web"],
 	["traffic", {}, "service:read"],
 ] as const)("%s of %j needs %s", (method, argument, grants) => {
-	expect(neededBy(consumerRules[method], grants, [argument], { state })).toBe(grants);
+	expect(neededBy(toolRules[method], grants, [argument], { state })).toBe(grants);
 });
 
 const consumer = { Node: "n1", Host: "n1", Address: "10.0.0.1", Service: "", Request: "/v1/health/service/b" };
@@ -42,13 +42,13 @@ const onNodes = "node:read:n1 node:read:n2";
 const webOnNodes = `service:read:web ${onNodes}`;
 
 // Each row has the smallest set of permissions with which the result stays whole.
-test.each<[keyof typeof consumerRules, unknown, string, isMarked?: boolean]>([
-	["list", [consumer], "node:read:n1"],
-	["list", [{ ...consumer, Request: "/v1/kv/app/" }], "node:read:n1"],
-	["list", [{ ...consumer, Request: "/v1/kv/other" }], "node:read:n1 key:read:other"],
-	["list", [consumer, { ...consumer, Service: "web" }], "node:read:n1 service:read:web"],
-	["list", [{ ...consumer, Host: "n2" }], onNodes],
-	["list", [{ ...consumer, Host: "10.0.0.1" }], "node:read:n1"],
+test.each<[keyof typeof toolRules, unknown, string, isMarked?: boolean]>([
+	["consumers", [consumer], "node:read:n1"],
+	["consumers", [{ ...consumer, Request: "/v1/kv/app/" }], "node:read:n1"],
+	["consumers", [{ ...consumer, Request: "/v1/kv/other" }], "node:read:n1 key:read:other"],
+	["consumers", [consumer, { ...consumer, Service: "web" }], "node:read:n1 service:read:web"],
+	["consumers", [{ ...consumer, Host: "n2" }], onNodes],
+	["consumers", [{ ...consumer, Host: "10.0.0.1" }], "node:read:n1"],
 	["traces", [{ Node: "n1", Service: "web", Steps: [{ Name: "raft", Node: "s1" }] }], "node:read:n1 service:read:web"],
 	[
 		"traces",
@@ -67,19 +67,19 @@ test.each<[keyof typeof consumerRules, unknown, string, isMarked?: boolean]>([
 	["traffic", traffic({ History: { Instances: [], Marks: [{ Instance: "a@b@n2" }] } }), webOnNodes, false],
 	["traffic", { Balancers: [], Silent: ["n1"] }, "node:read:n1", false],
 	[
-		"tools",
+		"list",
 		[tool, { ...tool, Routes: [{ Service: "web", Instances: [{ Node: "n1" }, { Node: "n2" }] }] }],
 		`agent:read:n1 ${webOnNodes}`,
 	],
 	[
-		"tools",
+		"list",
 		[{ ...tool, Containers: [{ Project: "a" }] }],
 		`agent:read:n1 key:read:${deploymentKey("a", "lock")}`,
 		false,
 	],
 ])("%s shows %j only with %s", (method, value, grants, isMarked = true) => {
 	const shown = (some: string) =>
-		runStep(consumerRules[method], "redact", requesterWith(some, { state }), { value }, { Name: "app/a" }) as {
+		runStep(toolRules[method], "redact", requesterWith(some, { state }), { value }, { Name: "app/a" }) as {
 			value: unknown;
 		};
 
@@ -94,13 +94,13 @@ test.each([
 	["requests", { ...log, Requests: [{ Service: "db" }] }],
 	["traffic", traffic({})],
 ] as const)("%s says that a service is hidden", (method, value) => {
-	expect(runStep(consumerRules[method], "redact", requesterWith(""), { value })).toHaveProperty("filteredByAcls", true);
+	expect(runStep(toolRules[method], "redact", requesterWith(""), { value })).toHaveProperty("filteredByAcls", true);
 });
 
 test("a machine's token sees the states of files, and nothing else of them", () => {
 	const by = requesterWith("node:read", { state }, { accessorId: "machine" });
 	const value = [{ ...tool, Files: [{ State: "ok", Name: "secret", Diff: "secret" }] }];
-	const shown = runStep(consumerRules.tools, "redact", by, { value });
+	const shown = runStep(toolRules.list, "redact", by, { value });
 	expect(shown).toMatchObject({ value: [{ Files: [{ State: "ok", Uses: [], WaitsFor: [] }] }] });
 	expect(JSON.stringify(shown)).not.toContain("secret");
 });

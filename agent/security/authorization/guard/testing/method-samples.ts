@@ -162,10 +162,10 @@ export function methodSamples(ids: SampleIds): Samples {
 			report: ["n1", { id: "unknown", code: "", message: "" }, write],
 		},
 		timeline: { changes: [{ limit: 10 }, read] },
-		consumers: {
+		tools: {
 			report: ["n1", '{"Clients":[],"Tools":[]}', write],
-			list: [{ Kind: "service", Name: "web" }, read],
-			tools: [read],
+			consumers: [{ Kind: "service", Name: "web" }, read],
+			list: [read],
 			requests: [{ Address: "", Route: "", After: "", Follow: false, Limit: 10 }, read],
 			traffic: [{ Routes: [], Services: ["web"], View: "counts" }, read],
 			balancerTurn: ["n1", { Balancer: "b" }, { ...read, maxWaitMs: 0 }],
