@@ -60,7 +60,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 		metrics: script("scripts/metrics-document.ts", "docs/reference/metrics.md"),
 		imports: { summary: "docs/internals/imports.md", command: ["scripts/import-table.mjs"] },
 		matrix: {
-			summary: "the table in docs/migration/compatibility.md",
+			summary: "the table in docs/internals/compatibility.md",
 			command: ["node_modules/vitest/vitest.mjs", "run", "--project", "e2e", "test/matrix"],
 			env: { DISCO_MATRIX: "write" },
 		},

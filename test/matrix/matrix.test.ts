@@ -12,11 +12,11 @@ import { onConsulRows } from "./on-consul.ts";
 import { type Elsewhere, type Outcome, type Row, table, type World } from "./row.ts";
 
 // Tests each of our programs with the other reference programs, and with programs from other projects. The results must
-// match the table in docs/migration/compatibility.md. DISCO_MATRIX=write updates the table (npm run generate --
+// match the table in docs/internals/compatibility.md. DISCO_MATRIX=write updates the table (npm run generate --
 // matrix).
 
 const rows: readonly Row[] = [...consulCommandRows, ...consulTemplateRows, ...onConsulRows, ...curlRows];
-const document = "docs/migration/compatibility.md";
+const document = "docs/internals/compatibility.md";
 const marker = "<!-- The table is written by test/matrix (npm run generate -- matrix). -->";
 const outcomes = new Map<Row | Elsewhere, Outcome>();
 
