@@ -3,7 +3,7 @@ import { launchAgent } from "../support/agent-process.ts";
 import { succeed } from "../support/programs.ts";
 
 /**
- * Tests the section "Docker" in docs/reference/services.md: containers use the agent on port 53 of the bridge's address.
+ * Tests "Docker" in docs/reference/services.md: containers use the agent on port 53 of the bridge's address.
  * Runs in the private engine's network namespace.
  */
 describe("DNS for containers", () => {
