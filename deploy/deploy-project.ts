@@ -1,4 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
+import { atNode } from "../protocol/catalog/instance-name.ts";
 import type { Host } from "./adapters/hosts.ts";
 import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
@@ -52,7 +53,7 @@ export async function warnIfNotRecorded(recording: Promise<void>, { output }: Se
  */
 function summarizeChanges({ targets, orphans }: Plan, { userOptions }: Session): ReleaseChanges {
 	const listKeys = ({ node }: Host, containers: readonly Container[]) =>
-		containers.map((each) => `${serviceName(each)}@${node}`);
+		containers.map((each) => atNode(serviceName(each), node));
 	// Pairs the key of each obsolete container with the key of its replacement. They differ if the service was renamed.
 	const keyPairs = targets.flatMap(({ host, obsolete, key }) =>
 		listKeys(host, obsolete).map((previousKey) => [previousKey, key] as const),

@@ -1,6 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import type { CommandIo } from "../lib/terminal/command-io.ts";
-import { jsonText } from "../lib/terminal/json-text.ts";
+import { type CommandIo, jsonText } from "../lib/terminal/command-io.ts";
 import { showElapsedTime } from "../lib/terminal/progress.ts";
 import { oneLine } from "../lib/text/index.ts";
 import type { DeploymentResult } from "../protocol/catalog/deployments.ts";

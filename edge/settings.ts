@@ -1,11 +1,12 @@
+import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
+import { DiscoError } from "../lib/errors.ts";
 import { edgeQuietVariable } from "../protocol/edge-start.ts";
 import { readForContainers } from "../protocol/for-containers.ts";
 import { parseDialects } from "../registrator/importers/index.ts";
 import { agentDir, hasIdentity } from "./agent.ts";
 import type { Environment } from "./child.ts";
 import { type Files, nodeFiles } from "./files.ts";
-import { withLinkPort } from "./link.ts";
 import { edgeLogLevel, isQuiet } from "./log.ts";
 import { edgeMonitoring } from "./monitoring.ts";
 import { type EdgeMode, edgePlan } from "./plan.ts";
@@ -60,4 +61,16 @@ function readStoredMode(files: Files): EdgeMode | undefined {
 
 export async function storeMode(files: Files, mode: EdgeMode): Promise<void> {
 	if (mode !== readStoredMode(files)) await files.writeAtomic(modeFile, `${mode}\n`);
+}
+
+/**
+ * Adds the port of the mTLS link between machines to the environment. On a single machine it is 0, which disables the
+ * link. Also validates `DISCO_GATEWAY`. Error: `OPTION_INVALID`.
+ */
+export function withLinkPort(env: Environment, isSingle: boolean): Environment {
+	const gateway = env["DISCO_GATEWAY"];
+	if (gateway && !isIPv4(gateway)) throw new DiscoError("OPTION_INVALID", "DISCO_GATEWAY must be an IPv4 address");
+
+	const port = isSingle ? "0" : env["DISCO_LINK_PORT"]?.trim() || "8303";
+	return { ...env, DISCO_LINK_PORT: port };
 }

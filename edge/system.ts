@@ -15,7 +15,7 @@ import { edgeRegistrator } from "./registrator.ts";
 import { type EdgeSettings, parseEdgeSettings } from "./settings.ts";
 import type { Probe } from "./supervisor.ts";
 
-/** The questions that process 1 asks about the local agent (edge-agent.ts). */
+/** The questions that process 1 asks about the local agent (agent.ts). */
 export interface AgentQueries {
 	hasIdentity(): boolean;
 	readNodeName(): string;

@@ -9,7 +9,7 @@ import {
 	readLenientConfig,
 	tunesGoClient,
 } from "../lib/hcl/index.ts";
-import { listConfigNames } from "../lib/node/config-directory.ts";
+import { listConfigNames } from "../lib/node/config-paths.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
 import { configSchema, type Layer } from "./config-schema.ts";
 

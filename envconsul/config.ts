@@ -2,7 +2,7 @@ import { type ClientOptions, parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
 import { type SyslogConfig, syslogConfig } from "../lib/log/syslog.ts";
-import { expandHome } from "../lib/node/home-path.ts";
+import { expandHome } from "../lib/node/config-paths.ts";
 import type { EnvironmentFilter } from "../lib/process/environment.ts";
 import { isNoSignal } from "../lib/process/signal-name.ts";
 import type { VaultConfig } from "../lib/secrets/settings.ts";

@@ -1,12 +1,11 @@
 import { hostPort } from "../lib/net/ip-address.ts";
+import { memberStatus } from "../protocol/api/index.ts";
 import { joinCodes } from "../protocol/api/problems.ts";
 import type { EtcdFact, Facts, MemberFact, ServerFact } from "./facts.ts";
 
 // Converts API responses into `Facts`, the input of the rules that detect problems. The agent uses this module, and so
 // does `disco status` with Consul.
 
-/** The gossip status of a live member. */
-const aliveStatus = 1;
 /**
  * The node name that the API reports, like Consul, for a server in the Raft configuration that matches no gossip
  * member.
@@ -76,13 +75,13 @@ export function buildServerFacts(
 	const statusById = new Map(members.map((member) => [member.Tags["id"] ?? member.Name, member.Status]));
 	const aliveAddresses = new Set(
 		members
-			.filter(({ Status }) => Status === aliveStatus)
+			.filter(({ Status }) => Status === memberStatus.alive)
 			.map(({ Addr, Tags }) => hostPort(Addr, Number(Tags["port"]))),
 	);
 
 	return configured.map((server) => {
 		const serverHealth = healthById.get(server.ID);
-		const isAlive = statusById.get(server.ID) === aliveStatus;
+		const isAlive = statusById.get(server.ID) === memberStatus.alive;
 
 		return {
 			id: server.ID,
@@ -100,13 +99,13 @@ export function buildServerFacts(
 
 /** Returns whether the servers keep their log in etcd, which they announce in a gossip tag. */
 export function isOnEtcd(members: readonly MemberFact[]): boolean {
-	return members.some(({ Tags, Status }) => Status === aliveStatus && Tags["disco_engine"] === "etcd");
+	return members.some(({ Tags, Status }) => Status === memberStatus.alive && Tags["disco_engine"] === "etcd");
 }
 
 /** Returns the RPC addresses of the live servers that use TLS. */
 export function listTlsServers(members: readonly MemberFact[]) {
 	return members
-		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === aliveStatus)
+		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === memberStatus.alive)
 		.map(({ Name, Addr, Tags }) => ({ name: Name, host: Addr, port: Number(Tags["port"]) }));
 }
 

@@ -5,8 +5,8 @@ import {
 	type ProblemCode,
 	unknownCodes,
 } from "../protocol/api/problems.ts";
+import { selectShownProblems } from "./conclusions.ts";
 import { lostMachineCodes } from "./finding.ts";
-import { selectShownProblems } from "./shown-problems.ts";
 
 /**
  * A kind of problem, and the phrases that describe it in a headline. The plural phrase follows a count ("2 disks are

@@ -4,12 +4,11 @@
  */
 
 import { listWithOthers } from "../lib/text/lists.ts";
-import type { MergedRoute } from "../protocol/api/index.ts";
+import { type MergedRoute, memberStatus } from "../protocol/api/index.ts";
 import { shortInstanceName } from "../protocol/catalog/instance-name.ts";
 import type { Facts } from "./facts.ts";
 import { type Finding, lostMachineCodes } from "./finding.ts";
 
-const failedStatus = 4;
 /** The maximum number of machines, and of sites, that a sentence names. */
 const namesMax = 3;
 
@@ -19,7 +18,7 @@ export function findLostMachines({ members, unhealthy, lostServers, isAddressGon
 	if (isAddressGone) return [];
 
 	const known = new Set(members.map(({ Name }) => Name));
-	const failed = members.filter(({ Status }) => Status === failedStatus).map(({ Name }) => Name);
+	const failed = members.filter(({ Status }) => Status === memberStatus.failed).map(({ Name }) => Name);
 	const forgotten = unhealthy.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !known.has(Node));
 	const removed = "error" in lostServers ? [] : lostServers.map(({ Name }) => Name);
 

@@ -1,10 +1,9 @@
+import { memberStatus } from "../protocol/api/index.ts";
 import type { StatusOverview } from "../protocol/api/problems.ts";
 import { conditionTags } from "../protocol/api/server-condition.ts";
 import type { Facts } from "./facts.ts";
 import { buildBackupOverview } from "./rules/backup-rules.ts";
 import { requiredServerCount } from "./rules/server-rules.ts";
-
-const memberStatus = { alive: 1, left: 3, failed: 4 } as const;
 
 /**
  * Builds the figures that `disco status` shows next to the problems. `services` is the count of healthy and of all

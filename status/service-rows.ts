@@ -1,3 +1,5 @@
+import { oneLine } from "../lib/text/index.ts";
+import { shellWord } from "../lib/text/shell.ts";
 import type { BriefServiceSummary, LostServer } from "../protocol/api/index.ts";
 import { hideSecrets } from "./hide-secrets.ts";
 
@@ -141,4 +143,13 @@ export function extractCause(reason: string): string {
 		.replace(/^dial \w+ \S+: (?:connect: )?/, "")
 		.replace(/ Output: */, " ")
 		.trim();
+}
+
+/** The subcommands of `disco services`. A service with one of these names must be preceded by `--`. */
+export const reservedWords: readonly string[] = ["deregister", "help", "list", "register", "weight"];
+
+/** Returns the command that lists a service's instances, even if its name looks like a flag or a subcommand. */
+export function servicesCommand(name: string): string {
+	const needsSeparator = name.startsWith("-") || reservedWords.includes(name);
+	return `disco services ${needsSeparator ? "-- " : ""}${oneLine(shellWord(name))}`;
 }

@@ -1,4 +1,5 @@
 import { type ClusterStatus, type Problem, type ProblemCode, unknownCodes } from "../protocol/api/problems.ts";
+import { selectShownProblems } from "./conclusions.ts";
 import type { Facts, NoFacts } from "./facts.ts";
 import { about, compareProblems, type Finding, failure, problemsPerCodeMax } from "./finding.ts";
 import { buildHeadline, type Loss } from "./headline.ts";
@@ -24,7 +25,6 @@ import { serviceRules } from "./rules/service-rules.ts";
 import { findRejectedTokens } from "./rules/token-rules.ts";
 import { toolRules } from "./rules/tool-rules.ts";
 import { unknownRules } from "./rules/unknown-rules.ts";
-import { selectShownProblems } from "./shown-problems.ts";
 
 /** A rule returns the problems that it finds in the facts. It returns an empty list for a healthy datacenter. */
 type Rule = (facts: Facts, nowMs: number) => readonly Finding[];

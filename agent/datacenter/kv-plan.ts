@@ -1,4 +1,5 @@
 import { withoutPause } from "../../lib/async/steps.ts";
+import { sameBytes } from "../../lib/collections/bytes.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
 import type {
@@ -11,7 +12,6 @@ import type {
 	Server,
 } from "../endpoints/index.ts";
 import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
-import { sameBytes } from "../util/same-bytes.ts";
 
 /**
  * The maximum number of writes in one change. There is a limit because applying each write blocks the server for up to

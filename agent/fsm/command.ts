@@ -47,7 +47,7 @@ export type Command =
 	| { readonly kind: "txn"; readonly operations: readonly TxnOperation[]; readonly origin?: WriteOrigin }
 	/**
 	 * Sets the KV history rules or, with `kept`, instead prunes the oldest revisions and tombstones down to those counts.
-	 * Versions up to 0.2.0 ignore `kept` and set the rules, so a pruning command must carry the current rules.
+	 * Older versions ignore `kept` and set the rules, so a pruning command must carry the current rules.
 	 */
 	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[]; readonly kept?: HistoryCounts }
 	/** Creates the CA. Has no effect if a CA already exists. */

@@ -1,4 +1,4 @@
-import { concatBytes } from "../../lib/collections/concat-bytes.ts";
+import { concatBytes } from "../../lib/collections/bytes.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { SnapshotRecord, StateRestore, StateSnapshot } from "../state/index.ts";
 import { ByteReader, ByteWriter } from "./bytes.ts";

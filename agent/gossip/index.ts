@@ -21,7 +21,7 @@ export { type SerfSettings, serfSettings } from "./serf/settings.ts";
 export { openSnapshot, type PoolSnapshot, type RememberedMember, readRecordedMembers } from "./serf/snapshot.ts";
 export type { RemoteNode } from "./swim/delegate.ts";
 export { type SwimSettings, swimPresets } from "./swim/settings.ts";
-export { encryptionFailures } from "./wire/encryption-failures.ts";
+export { encryptionFailures } from "./wire/encryption.ts";
 export type { Framing } from "./wire/framing.ts";
 export { Keyring } from "./wire/keyring.ts";
 export { decodeTags } from "./wire/serf-messages.ts";

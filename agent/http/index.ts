@@ -13,5 +13,4 @@ export type {
 } from "./handler/options.ts";
 export type { RecordWrite } from "./handler/write-event.ts";
 export { responseFilters, selectorFilter } from "./response-filters.ts";
-export { memberStatusNumbers } from "./routes/agent/agent.ts";
 export { createHttpServer } from "./server/server.ts";

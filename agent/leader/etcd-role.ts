@@ -8,9 +8,8 @@ import { createEtcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
 import { reportForeignServers } from "./foreign-servers.ts";
 import { countLeaderChanges } from "./leader-changes.ts";
 import type { ReplicationDuties } from "./leader-duties.ts";
-import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
+import { type ReplicatedDependencies, type ServerRole, waitForLeader } from "./server-role.ts";
 import { reportUnknownLeader } from "./unknown-leader.ts";
-import { waitForLeader } from "./wait-for-leader.ts";
 
 /** The timeout for querying how much of the log another server has applied. */
 const reportTimeoutMs = 1_000;

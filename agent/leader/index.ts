@@ -3,8 +3,7 @@
  * and keeping members in the catalog). No other directory uses both.
  */
 export { type CommonClock, createCommonClock } from "./common-clock.ts";
-export { dependsOnOthers } from "./depends-on-others.ts";
 export { createEtcdEngine, type EtcdEngine } from "./etcd-engine.ts";
-export { type Cluster, openCluster } from "./open-cluster.ts";
+export { type Cluster, dependsOnOthers, openCluster } from "./open-cluster.ts";
 export { createRaftEngine, type RaftEngine } from "./raft-engine.ts";
 export type { StateEngine } from "./state-engine.ts";

@@ -9,7 +9,6 @@ import type { AgentMemberRecord } from "../local/index.ts";
 import type { Peer, ReplicatedLog } from "../raft/index.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { createCatalogMembers } from "./catalog-members.ts";
-import { dependsOnOthers } from "./depends-on-others.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
 import { createEtcdRole } from "./etcd-role.ts";
 import { type LeaderDuties, startLeaderDuties } from "./leader-duties.ts";
@@ -143,4 +142,12 @@ export function openCluster(parts: {
 			role.close();
 		},
 	};
+}
+
+/**
+ * Returns whether this agent works with other agents or with etcd. Those can fall behind or go silent without an event
+ * at this agent, so the chores that watch them cannot sleep.
+ */
+export function dependsOnOthers({ engine }: Pick<RuntimeConfig, "engine">, members: readonly unknown[]): boolean {
+	return members.length > 1 || engine !== undefined;
 }

@@ -15,9 +15,8 @@ import { createRaftDuties } from "./raft-duties.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import { createRaftServerPool } from "./raft-server-pool.ts";
 import { createRecoveryGuard, type RecoveryGuard } from "./recovery-guard.ts";
-import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
+import { type ReplicatedDependencies, type ServerRole, waitForLeader } from "./server-role.ts";
 import { reportCopiedServers, serversById } from "./servers-by-id.ts";
-import { waitForLeader } from "./wait-for-leader.ts";
 
 /** The timeout for querying another server about its log. */
 const peersTimeoutMs = 5_000;

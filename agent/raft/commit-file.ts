@@ -5,7 +5,7 @@ import type { Position, Raft } from "./core/index.ts";
 /**
  * The file that stores the index and the term of the newest committed entry, so that a restarted server can apply its
  * log without a leader. No write waits for it, and Raft's safety does not depend on it: it may be outdated, damaged or
- * missing. Versions up to 0.8.0 ignore it.
+ * missing. Older versions ignore it.
  */
 const fileName = "commit";
 

@@ -12,7 +12,7 @@ import { pause } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import type { NotifyResult } from "../../protocol/api/index.ts";
-import { isSettled } from "../../status/is-settled.ts";
+import { isSettled } from "../../status/conclusions.ts";
 import { FailedDeployments } from "../../status/notifications/deployments.ts";
 import { createOutbox } from "../../status/notifications/outbox.ts";
 import { findPeers, formatNotifyTag, notifyTag, shortHash } from "../../status/notifications/peers.ts";

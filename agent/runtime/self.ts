@@ -1,7 +1,7 @@
 import { arch, cpus, platform } from "node:os";
 import { hostPort } from "../../lib/net/ip-address.ts";
+import { ownAddresses } from "../../lib/net/machine-addresses.ts";
 import { apiVersion, version } from "../../lib/version.ts";
-import { ownAddresses } from "../../status/machine/addresses.ts";
 import { deniesByDefault, type RuntimeConfig } from "../config/index.ts";
 import type { EtcdStats } from "../etcd/index.ts";
 import { nodeMeta } from "../gossip/pool/index.ts";

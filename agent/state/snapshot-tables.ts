@@ -1,5 +1,5 @@
+import { sameBytes } from "../../lib/collections/bytes.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { sameBytes } from "../util/same-bytes.ts";
 import type { KvTable } from "./kv/table.ts";
 import type { Tombstone } from "./kv/tombstones.ts";
 import type { KvHistoryRule, KvRevision } from "./records.ts";

@@ -3,7 +3,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import { type ClusterStatus, problemCodes } from "../../protocol/api/index.ts";
-import { isSettled } from "../../status/is-settled.ts";
+import { isSettled } from "../../status/conclusions.ts";
 import type { AgentMetricName } from "../metrics/index.ts";
 
 const intervalMs = 5_000;

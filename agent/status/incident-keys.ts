@@ -3,9 +3,9 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ClusterStatus, TrafficQuestion, TrafficReport } from "../../protocol/api/index.ts";
 import { type Incident, incidentPrefix, incidentsMax, parseIncident } from "../../protocol/routes/incidents.ts";
+import { hasLeader } from "../../status/conclusions.ts";
 import { IncidentLog, type IncidentWrite } from "../../status/incidents/incident-log.ts";
 import { findRecovered } from "../../status/incidents/incident-probes.ts";
-import { hasLeader } from "../../status/unknown-facts.ts";
 import type { Endpoints, ReadOptions, Result } from "../endpoints/index.ts";
 import type { KvRecord } from "../state/index.ts";
 

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../lib/env/index.ts";
-import type { Tool } from "../../protocol/api/index.ts";
+import { ownAddresses } from "../../lib/net/machine-addresses.ts";
+import { memberStatus, type Tool } from "../../protocol/api/index.ts";
 import { incidentPrefix } from "../../protocol/routes/incidents.ts";
 import { findBalancers, mergeRoutes, withCrashLoops } from "../../protocol/routes/index.ts";
 import { extractSelfFacts, isOnEtcd, type SelfBody } from "../../status/agent-facts.ts";
@@ -8,7 +9,6 @@ import type { Facts, MemberFact } from "../../status/facts.ts";
 import { trackFirstSeen } from "../../status/first-seen.ts";
 import { withIncidents } from "../../status/incidents/open-incidents.ts";
 import { routesAfterLoss } from "../../status/lost-machines.ts";
-import { ownAddresses } from "../../status/machine/addresses.ts";
 import { inspectDisk } from "../../status/machine/disk.ts";
 import { inspectPid } from "../../status/machine/process.ts";
 import { withoutArrivalReports } from "../../status/planned/arrivals.ts";
@@ -17,7 +17,7 @@ import { buildStatus } from "../../status/status.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { ToolLog } from "../datacenter/index.ts";
 import type { Leadership, ReadOptions } from "../endpoints/index.ts";
-import { type ComputeStatus, memberStatusNumbers } from "../http/index.ts";
+import type { ComputeStatus } from "../http/index.ts";
 import type { LocalAgent } from "../local/index.ts";
 import { withReadableRoutes } from "../security/authorization/index.ts";
 import { type Authorizer, allowAll } from "../security/policy/index.ts";
@@ -203,12 +203,12 @@ function listGossipMembers(local: LocalAgent) {
 		Addr: address,
 		Port: port,
 		Tags: tags,
-		Status: memberStatusNumbers[status],
+		Status: memberStatus[status],
 	}));
 }
 
 function hasAgentFailed(node: string, members: readonly MemberFact[]): boolean {
-	return members.some(({ Name, Status }) => Name === node && Status === memberStatusNumbers.failed);
+	return members.some(({ Name, Status }) => Name === node && Status === memberStatus.failed);
 }
 
 function hasSilentBalancer(node: string, tools: readonly Tool[]): boolean {

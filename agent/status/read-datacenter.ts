@@ -2,7 +2,7 @@ import { inSlices } from "../../lib/async/in-slices.ts";
 import { forEachInSteps, type Steps } from "../../lib/async/steps.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { isMaintenanceCheck, type ProblemCode } from "../../protocol/api/index.ts";
+import { isMaintenanceCheck, memberStatus, type ProblemCode } from "../../protocol/api/index.ts";
 import {
 	type DeploymentProgress,
 	deploymentKeysMax,
@@ -14,7 +14,6 @@ import { buildServerFacts } from "../../status/agent-facts.ts";
 import type { CheckFact, Facts, MemberFact } from "../../status/facts.ts";
 import { problemsPerCodeMax } from "../../status/finding.ts";
 import type { AutopilotHealth, Endpoints, ReadOptions, Result } from "../endpoints/index.ts";
-import { memberStatusNumbers } from "../http/index.ts";
 import type { CheckRecord, KvRecord } from "../state/index.ts";
 import { parseIncidents } from "./incident-keys.ts";
 
@@ -186,7 +185,7 @@ function settleWithin<Value>(response: Promise<Value>, limitMs: number, clock: C
  * members.
  */
 function toMemberFact({ id, node, address, serfStatus }: AutopilotHealth["servers"][number]): MemberFact {
-	const status = Object.entries(memberStatusNumbers).find(([name]) => name === serfStatus)?.[1] ?? 0;
+	const status = Object.entries(memberStatus).find(([name]) => name === serfStatus)?.[1] ?? 0;
 	return { Name: node, Addr: address, Port: 0, Tags: { role: "consul", id }, Status: status };
 }
 

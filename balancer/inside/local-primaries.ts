@@ -1,6 +1,7 @@
 import type { Client } from "../../client/index.ts";
 import type { Activity, Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "../routes/instance.ts";
 import { ownedAddress, placeName } from "../routes/ownership.ts";
@@ -83,7 +84,7 @@ function updateHistory(
 ): History {
 	const name = primaryName(primary);
 	const running = [...services.values()].map(({ id, meta }) => instanceName({ Node: node, ID: id, Meta: meta }));
-	const listed = existing?.map((container) => `${container}@${node}`);
+	const listed = existing?.map((container) => atNode(container, node));
 
 	// Docker's list lags behind the running containers, so only names in the same list have existed at the same time.
 	const lists = [running, listed ?? []].filter((names) => names.includes(name));

@@ -2,7 +2,9 @@
  * Decides which containers may get requests, based on the records of `disco deploy` (docs/internals/deploy.md). Nothing
  * in this file does I/O.
  */
+
 import type { Gates } from "../../protocol/catalog/deployments.ts";
+import { atNode, splitAtNode } from "../../protocol/catalog/instance-name.ts";
 import { type RouteAddress, routeAddressText } from "../../protocol/routes/index.ts";
 
 /** A container's role in a deployment. */
@@ -33,24 +35,24 @@ export class GateIndex {
 			for (const name of Healthy) this.#healthy.add(name);
 
 			for (const [key, { Names, Serving }] of Object.entries(Switches)) {
-				const [service, node] = key.split(/@(.*)/s);
+				const { name: service, node } = splitAtNode(key);
 				for (const name of [...Names, ...Serving])
-					this.#groups.set(normalize(`${name}@${node}`), `${project}/${service}`);
-				for (const name of Serving) this.#serving.add(`${name}@${node}`);
+					this.#groups.set(normalize(atNode(name, node)), `${project}/${service}`);
+				for (const name of Serving) this.#serving.add(atNode(name, node));
 			}
 		}
 	}
 
 	/** Returns undefined for a container that is not part of a deployment. */
 	gate(container: string, node: string): Gate | undefined {
-		const key = normalize(`${container}@${node}`);
+		const key = normalize(atNode(container, node));
 		// A name in a record also matches the numbered containers `NAME-1`, `NAME-2` and so on.
 		const unnumbered = key.replace(/-\d+@/, "@");
 		const Group = this.#groups.get(key) ?? this.#groups.get(unnumbered);
 
 		if (this.#held.has(key) || this.#held.has(unnumbered)) return { Group: Group ?? key, Role: "held" };
 		if (Group === undefined) return undefined;
-		return { Group, Role: this.#serving.has(`${container}@${node}`) ? "serves" : "waits" };
+		return { Group, Role: this.#serving.has(atNode(container, node)) ? "serves" : "waits" };
 	}
 
 	isDeploying(address: RouteAddress): boolean {
@@ -64,7 +66,7 @@ export class GateIndex {
 	 * Returns whether `disco deploy` has seen the container's health command pass, even if Docker still says `starting`.
 	 */
 	isHealthy(container: string, node: string): boolean {
-		return this.#healthy.has(`${container}@${node}`);
+		return this.#healthy.has(atNode(container, node));
 	}
 }
 

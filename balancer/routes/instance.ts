@@ -1,6 +1,7 @@
 import type { ServiceEntry } from "../../protocol/api/index.ts";
 import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../protocol/catalog/container-instances.ts";
 import { replacementReason } from "../../protocol/catalog/deployments.ts";
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../template/dependencies/index.ts";
 import type { Gate } from "./deployment-gates.ts";
 
@@ -92,7 +93,7 @@ export function toRouteInstance({ Node: node, Service: service, Checks: allCheck
  */
 export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "ID" | "Meta">): string {
 	const container = Meta[containerKey]?.split(":").at(-1);
-	return `${container ?? ID}@${Node}`;
+	return atNode(container ?? ID, Node);
 }
 
 export { shortInstanceName } from "../../protocol/catalog/instance-name.ts";

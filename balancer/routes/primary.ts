@@ -4,6 +4,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { containerKey } from "../../protocol/catalog/container-instances.ts";
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import { instanceName, type RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 import type { Owner, Primary, Route } from "./types.ts";
@@ -73,7 +74,7 @@ export function primaryToRecord(
 
 /** Returns the `instanceName` of a primary. */
 export function primaryName({ Name, Node }: Primary): string {
-	return `${Name}@${Node}`;
+	return atNode(Name, Node);
 }
 
 export function describePin(primary: Primary): string {

@@ -1,5 +1,5 @@
 import { isClientError, type ReadResult, type WatchQuery } from "../../client/index.ts";
-import { routeMetaKeys } from "../../protocol/catalog/route-meta-keys.ts";
+import { routeMetaKeys } from "../../protocol/routes/meta-keys.ts";
 import type { FollowContext } from "./following.ts";
 
 /**

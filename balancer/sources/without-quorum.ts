@@ -8,7 +8,7 @@ import {
 	projectKey,
 	unconfirmedPrefix,
 } from "../../protocol/catalog/container-instances.ts";
-import { parseWeight } from "../../protocol/catalog/weight.ts";
+import { parseWeight } from "../../protocol/catalog/service-meta.ts";
 import { worstStatus } from "../../template/dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { FollowContext } from "./following.ts";

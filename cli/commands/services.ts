@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { reservedWords, servicesCommand } from "../../status/services-command.ts";
+import { reservedWords, servicesCommand } from "../../status/service-rows.ts";
 import {
 	type Command,
 	type CommandEntry,

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { FlagSpecs } from "../../lib/options/flags.ts";
 
-export { jsonText } from "../../lib/terminal/json-text.ts";
+export { jsonText } from "../../lib/terminal/command-io.ts";
 
 /** The `-format` flag, shared by all commands that print lists. */
 export const formatFlags = {

@@ -2,7 +2,7 @@ import type { Client, ReadOptions } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/terminal/columns.ts";
 import { nearest } from "../../lib/text/nearest.ts";
-import { missingServiceAdvice } from "../../protocol/catalog/missing-service.ts";
+import { missingServiceAdvice } from "../../protocol/catalog/container-instances.ts";
 
 const idsMax = 5;
 

@@ -1,6 +1,6 @@
 /** Reduces the result of `disco status` to the part that a deployment needs. Does no I/O. */
 import type { ClusterStatus, MergedRoute } from "../../protocol/api/index.ts";
-import { hasLeader, mayHideRoutes } from "../../status/unknown-facts.ts";
+import { hasLeader, mayHideRoutes } from "../../status/conclusions.ts";
 
 export interface StatusRoute extends Pick<MergedRoute, "Address" | "Service" | "Project" | "Cause" | "Total"> {
 	readonly Instances: readonly { readonly ID: string; readonly Node: string }[];

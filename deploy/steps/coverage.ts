@@ -3,6 +3,7 @@
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { shortImageId } from "../../protocol/catalog/coverage.ts";
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import { findLeftBehind, type PlacedContainer } from "../../status/left-behind.ts";
 import { withoutAbortSignal } from "../context.ts";
 import type { Report } from "../output.ts";
@@ -118,7 +119,7 @@ async function guessContainers(
 		);
 
 		for (const node of nodes) {
-			const image = release?.Images[`${service.name}@${node}`]?.Id;
+			const image = release?.Images[atNode(service.name, node)]?.Id;
 			const sharesRoute = shared.some(({ Instances }) => Instances.some(({ Node }) => Node === node));
 			if (image === undefined && !sharesRoute) continue;
 

@@ -2,6 +2,7 @@
  * Docker runs a container's first health check only after its interval, which is 30 seconds by default. To avoid that
  * delay, a deployment runs the health command itself, and lets the balancers use the container as soon as it passes.
  */
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { pollTicks } from "../context.ts";
 import { type Container, instancesOf, isStarting, listNames } from "../plan/container.ts";
@@ -44,7 +45,7 @@ export class EarlyHealthCheck {
  */
 export async function awaitDockerHealth(hosts: readonly Host[], run: Run, onPoll: () => Promise<void>): Promise<void> {
 	for (const host of hosts) {
-		const hasPassedEarly = ({ Name }: Container) => run.journal.healthy.has(`${Name}@${host.node}`);
+		const hasPassedEarly = ({ Name }: Container) => run.journal.healthy.has(atNode(Name, host.node));
 		if (![...run.journal.healthy].some((name) => name.endsWith(`@${host.node}`))) continue;
 
 		let lastSeenStartingMs = 0;

@@ -1,4 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import type { Engine } from "../adapters/engine.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
@@ -57,7 +58,7 @@ export class Releases {
 		for (const host of this.#hosts) {
 			const containers = await host.containers();
 			for (const { name, image } of this.#project.services.filter(({ isJob }) => !isJob)) {
-				const key = `${name}@${host.node}`;
+				const key = atNode(name, host.node);
 				const serviceContainers = containers.filter((container) => serviceName(container) === name);
 				const serving = serviceContainers.filter(({ Name }) => this.#journal.switches.get(key)?.Serving.includes(Name));
 
@@ -102,7 +103,7 @@ export class Releases {
 				const service = this.#project.all.find((each) => each.name === name);
 				if (service !== undefined && (service.isJob || !this.#project.services.includes(service))) continue;
 
-				const key = `${name}@${host.node}`;
+				const key = atNode(name, host.node);
 				const running = { Name: this.#originalName(container) ?? service?.image ?? name, Id: container.Image };
 				const exists = await host.engine.tagImage(running.Id, releaseImageName(this.#project.name, running));
 
@@ -183,7 +184,7 @@ export class Releases {
 	/** Warns about the selected services that the last release also ran on nodes that were not listed with -H. */
 	warnAboutUnlistedHosts({ output }: Context): void {
 		const others = this.#hosts[0].nodes.filter((node) => !this.#hosts.some((host) => host.node === node));
-		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => `${name}@${node}`));
+		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => atNode(name, node)));
 		const names = keys.filter((key) => this.list[0]?.Images[key] !== undefined).join(", ");
 		if (names !== "") output.warn(`not changing ${names}, which ran in the last release, but is not listed with -H`);
 	}

@@ -1,4 +1,5 @@
 /** Chooses the release to which `disco rollback` returns. */
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import { deployError } from "../errors.ts";
 import { type Container, hasCrashed, isRunning } from "../plan/container.ts";
 import type { Service } from "../plan/project.ts";
@@ -128,7 +129,7 @@ async function findPreviousRelease(
 ): Promise<Release | undefined> {
 	const listPending = (services: readonly Service[]) =>
 		hosts
-			.flatMap((host) => services.map(({ name, image }) => ({ key: `${name}@${host.node}`, name, image, host })))
+			.flatMap((host) => services.map(({ name, image }) => ({ key: atNode(name, host.node), name, image, host })))
 			.filter(({ key }) => key in journal.pending);
 
 	// Once a later run has finished, an unfinished service affects only the rollbacks that select it. None runs a job.

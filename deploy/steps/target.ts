@@ -1,3 +1,4 @@
+import { atNode } from "../../protocol/catalog/instance-name.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Container, serviceName } from "../plan/container.ts";
 import type { Update } from "../plan/plan.ts";
@@ -30,5 +31,5 @@ export async function readContainers({ host, service, containers }: Target): Pro
 
 /** Returns the containers' names as the journal stores them: `NAME@NODE`. */
 export function journalNames({ host }: NamedHost, containers: readonly Container[]): readonly string[] {
-	return containers.map(({ Name }) => `${Name}@${host.node}`);
+	return containers.map(({ Name }) => atNode(Name, host.node));
 }

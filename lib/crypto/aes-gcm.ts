@@ -1,5 +1,5 @@
 import { type CipherGCM, createCipheriv, createDecipheriv, type DecipherGCM } from "node:crypto";
-import { concatBytes } from "../collections/concat-bytes.ts";
+import { concatBytes } from "../collections/bytes.ts";
 
 export interface SealOptions {
 	/** 16, 24 or 32 bytes. */

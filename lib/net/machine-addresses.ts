@@ -1,4 +1,5 @@
-import { isIP } from "node:net";
+import { isIP, isIPv6 } from "node:net";
+import { networkInterfaces } from "node:os";
 import { benchmarkNetwork, ipNetworks, lanNetworks, privateIpv4Networks, sharedNetwork } from "./ip-networks.ts";
 
 /** The part of `os.networkInterfaces()` that we use. */
@@ -44,4 +45,14 @@ export function privateAddresses(interfaces: Interfaces): readonly string[] {
 
 export function isPrivateIpv4(address: string): boolean {
 	return isIP(address) === 4 && privateIpv4.has(address);
+}
+
+/** Returns the IP addresses of this machine, except for link-local IPv6 addresses. */
+export function ownAddresses(): readonly string[] {
+	const isLinkLocalIpv6 = (address: string) => isIPv6(address) && address.startsWith("fe80");
+
+	return Object.values(networkInterfaces())
+		.flatMap((entries) => entries ?? [])
+		.map(({ address }) => address)
+		.filter((address) => !isLinkLocalIpv6(address));
 }

@@ -6,10 +6,10 @@
 export { findGroupId, findUserId, type SocketPermissions } from "./accounts.ts";
 export { abandonedFileTarget, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";
 export { nodeClock } from "./clock.ts";
+export { nodeRandom, sha256 } from "./crypto.ts";
 export { nodeDisk } from "./disk.ts";
 export { makeDirs } from "./make-directories.ts";
 export { nodeNetwork, peekFirstByte, socketOf, wrapSocket } from "./network.ts";
-export { nodeRandom } from "./random.ts";
 export {
 	type ReadLimit,
 	type ReadTextOptions,
@@ -19,5 +19,4 @@ export {
 	readTextFileSync,
 } from "./read-text.ts";
 export { recordSources, requestSource, withSource } from "./request-source.ts";
-export { sha256 } from "./sha256.ts";
 export { notifySystemdReady } from "./systemd-ready.ts";

@@ -1,7 +1,7 @@
 import { tryParseDurationMs } from "../duration.ts";
 import { DiscoError } from "../errors.ts";
+import { wrapWithLabel } from "../terminal/wrap.ts";
 import { nearest } from "../text/nearest.ts";
-import { wrapWithLabel } from "../text/wrap.ts";
 import { findEquivalentFlag } from "./equivalent-flags.ts";
 
 /**

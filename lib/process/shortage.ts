@@ -1,4 +1,4 @@
-import { isCausedBy } from "../error-causes.ts";
+import { isCausedBy } from "../errors.ts";
 
 /**
  * The delays for a write or a start that has had no effect. Such a step can do no harm, so it is repeated without an

@@ -1,3 +1,5 @@
+import { type Encodable, encodeJson } from "../json/index.ts";
+
 /** The streams and environment that a command uses. They are injected, so that tests can replace them. */
 export interface CommandIo {
 	readonly stdout: (text: string | Uint8Array) => void;
@@ -11,4 +13,9 @@ export interface CommandIo {
 	readonly rows?: number | undefined;
 	/** How long a command waits for the agent to open its port (default: 0). */
 	readonly startWaitMs?: number;
+}
+
+/** Formats an API value as indented JSON, for `-format=json`. */
+export function jsonText(value: unknown): string {
+	return `${encodeJson(value as Encodable, true)}\n`;
 }

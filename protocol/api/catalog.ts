@@ -162,6 +162,9 @@ export interface AgentCheck {
 	readonly Definition: CheckDefinition;
 }
 
+/** The numbers that the API uses for the gossip status of a member. */
+export const memberStatus = { alive: 1, leaving: 2, left: 3, failed: 4 } as const;
+
 /** An element of `/v1/agent/members`. `Status`: 1 alive, 2 leaving, 3 left, 4 failed. */
 export interface AgentMember {
 	readonly Name: string;

@@ -26,21 +26,22 @@ export type {
 	AclTokenUses,
 } from "./acl.ts";
 export { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture } from "./backup-tag.ts";
-export type {
-	AgentCheck,
-	AgentMember,
-	AgentService,
-	CatalogServiceEntry,
-	CheckDefinition,
-	CheckStatus,
-	HealthCheck,
-	Locality,
-	NodeRecord,
-	ServiceAddress,
-	ServiceEntry,
-	ServicePort,
-	ServiceRecord,
-	ServiceWeights,
+export {
+	type AgentCheck,
+	type AgentMember,
+	type AgentService,
+	type CatalogServiceEntry,
+	type CheckDefinition,
+	type CheckStatus,
+	type HealthCheck,
+	type Locality,
+	memberStatus,
+	type NodeRecord,
+	type ServiceAddress,
+	type ServiceEntry,
+	type ServicePort,
+	type ServiceRecord,
+	type ServiceWeights,
 } from "./catalog.ts";
 export { type ClusterStage, clusterStages, includesStage } from "./cluster-stage.ts";
 export { type Coordinate, type NodeCoordinate, roundTripSeconds } from "./coordinate.ts";

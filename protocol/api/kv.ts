@@ -88,7 +88,7 @@ export interface KvChanges {
 	/** Names of keys that were already identical. */
 	readonly Equal: readonly string[];
 	readonly Deleted: readonly string[];
-	/** Present only with `?dry`. Servers up to 0.9.0 never send it. */
+	/** Present only with `?dry`. Older servers never send it. */
 	readonly Preview?: {
 		/** With `?preview=ID`, the request fails with status 412 if one of its keys has changed since the dry run. */
 		readonly ID: string;

@@ -63,7 +63,7 @@ export interface BriefServiceSummary
 	readonly HasRoutes?: true;
 	/**
 	 * The machines of the healthy instances, if all of these are unpublished containers without a route, and if there
-	 * are at most 100 machines. Servers up to 0.9.0 do not report this.
+	 * are at most 100 machines. Older servers do not report this.
 	 */
 	readonly OnlyOn?: readonly string[];
 }

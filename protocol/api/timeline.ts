@@ -37,7 +37,7 @@ export interface TimelineEntry {
 	readonly Starting?: "before" | "after";
 	/**
 	 * Set if an instance or node was removed: the last status of up to eight of its checks, or `starting`, by check ID.
-	 * An instance has those of its node too. Servers up to 0.9.0 do not report this.
+	 * An instance has those of its node too. Older servers do not report this.
 	 */
 	readonly Checks?: Readonly<Record<string, string>>;
 	/** Who made the change, if known. */

@@ -66,9 +66,9 @@ export interface ToolFile {
 	/** The data that is still missing, each with the reason. */
 	readonly WaitsFor: readonly string[];
 	readonly Uses: readonly Use[];
-	/** Only disco-template sends this, and agents up to 0.9.0 do not pass it on. */
+	/** Only disco-template sends this, and older agents do not pass it on. */
 	readonly LeftOut?: readonly LeftOutInstance[];
-	/** Set if it reads services by name, without the list of all services. Programs up to 0.9.0 do not pass this on. */
+	/** Set if it reads services by name, without the list of all services. Older programs do not pass this on. */
 	readonly NamesServices?: true;
 	/** Time of the last change; empty if nothing was written yet. */
 	readonly ChangedAt: string;
@@ -145,7 +145,7 @@ export interface ComposeContainer {
 	readonly CreatedMs: number;
 	/**
 	 * Up to five of its services that another project on the machine provides too, with the same tags and Meta.
-	 * Registrators and agents up to 0.9.0 do not pass this field on.
+	 * Older registrators and agents do not pass this field on.
 	 */
 	readonly SharedNames?: readonly string[];
 }

@@ -106,3 +106,13 @@ export interface ContainerService {
 	/** Whether it is critical only because its HEALTHCHECK says `starting`. */
 	readonly isStarting?: true;
 }
+
+/**
+ * The registrator sets these Meta keys on a service if the load balancer is not connected to the service's Docker
+ * network, so that `disco status` can report it.
+ */
+export const unconnectedKeys = { network: "disco_unconnected_network", balancer: "disco_balancer" } as const;
+
+/** Says where to look for the reason why a service is not in the catalog. */
+export const missingServiceAdvice =
+	"If its container is running, read the registrator's log (docker logs disco) and run disco doctor";

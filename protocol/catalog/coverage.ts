@@ -1,5 +1,5 @@
 /** The record of which machines have a service's current version (docs/internals/deploy.md#missed-deployments). */
-import { toFields, toStrings } from "./record-fields.ts";
+import { toFields, toStrings } from "../../lib/json/record-fields.ts";
 
 /** One version of a service's image. */
 export interface ImageVersion {

@@ -2,8 +2,9 @@
  * The KV keys in which `disco deploy` records its state, and the formats of their values. `disco status`, the
  * notifications and the web UI read them (docs/reference/deploy.md).
  */
+
+import { toFields, toStrings } from "../../lib/json/record-fields.ts";
 import { type ProjectCoverage, parseCoverage } from "./coverage.ts";
-import { toFields, toStrings } from "./record-fields.ts";
 
 /** Every machine's balancer token may write under this prefix. */
 export const deploymentPrefix = "disco/routes/state/deploy/";

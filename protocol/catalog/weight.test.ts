@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { parseWeight } from "./weight.ts";
+import { parseWeight } from "./service-meta.ts";
 
 it("accepts whole numbers from 1 to 65535, also as files keep them", () => {
 	expect(["1", "65535", '"9"', " 9\r"].map(parseWeight)).toEqual([1, 65_535, 9, 9]);

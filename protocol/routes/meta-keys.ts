@@ -48,3 +48,9 @@ export function listRouteProblems(meta: Readonly<Record<string, string>>): reado
 	const isProblem = (key: string) => key.endsWith(`_${problemOption}`) && isAddressKey(key.replace(/_[a-z]+$/, ""));
 	return [...new Set(Object.entries(meta).flatMap(([key, text]) => (isProblem(key) ? [text] : [])))];
 }
+
+/**
+ * A service needs one of these keys in its Meta to have a route. They are listed individually, because the API's filter
+ * expressions cannot match keys by prefix.
+ */
+export const routeMetaKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "route_problem"] as const;

@@ -1,4 +1,4 @@
-import { unconnectedKeys } from "../../protocol/catalog/unconnected-network.ts";
+import { unconnectedKeys } from "../../protocol/catalog/container-instances.ts";
 import type { Container } from "../docker/container.ts";
 import type { DockerListing } from "../docker/docker.ts";
 import { pairsMax } from "./meta.ts";

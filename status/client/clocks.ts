@@ -1,11 +1,9 @@
 import { type AgentSelf, type Client, createClient } from "../../client/index.ts";
 import { mapConcurrently } from "../../lib/async/map-concurrently.ts";
-import type { AgentMember } from "../../protocol/api/index.ts";
+import { type AgentMember, memberStatus } from "../../protocol/api/index.ts";
 import type { ClockFact } from "../facts.ts";
 
 const requestTimeoutMs = 1_000;
-/** The gossip status of a member that is alive. */
-const aliveStatus = 1;
 /** Limits the number of servers whose clocks are read. */
 const serversMax = 9;
 
@@ -39,7 +37,7 @@ export async function readServerClocks(
 	if (port === undefined) return [];
 
 	const otherServers = members.filter(
-		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && Name !== self.Member.Name,
+		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.alive && Name !== self.Member.Name,
 	);
 	const clocks = await mapConcurrently(
 		otherServers.slice(0, serversMax),

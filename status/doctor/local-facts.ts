@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { type AgentSelf, type Client, isHttpStatus } from "../../client/index.ts";
 import { mapConcurrently } from "../../lib/async/map-concurrently.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { reachableAddress } from "../../lib/net/reachable-address.ts";
+import { reachableAddress } from "../../lib/net/listen-address.ts";
 import { describeFileError } from "../../lib/node/file-reason.ts";
 import { isPortOpen } from "../../lib/node/is-port-open.ts";
-import type { AgentCheck, AgentMember, AgentService } from "../../protocol/api/index.ts";
+import { type AgentCheck, type AgentMember, type AgentService, memberStatus } from "../../protocol/api/index.ts";
 import { extractSelfFacts, toStrings } from "../agent-facts.ts";
 import { readServerClocks } from "../client/clocks.ts";
 import { Gaps } from "../client/gaps.ts";
@@ -62,8 +62,6 @@ export interface LocalFacts
 }
 
 const timeout = { timeoutMs: 5_000 };
-/** The gossip status of a member that is alive. */
-const aliveStatus = 1;
 
 /** Collects the facts for the checks of `disco doctor`. `leader` is the leader's address in the status. */
 export async function readLocalFacts(client: Client, leader: string, options: DoctorOptions): Promise<LocalFacts> {
@@ -129,7 +127,9 @@ function listChecksForOtherMachines(
 ): readonly string[] {
 	const checkedNodes = new Set([self.Member.Name, ...clocks.map(({ name }) => name)]);
 	const uncheckedServers = members
-		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && !checkedNodes.has(Name))
+		.filter(
+			({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.alive && !checkedNodes.has(Name),
+		)
 		.map(({ Name }) => Name);
 
 	return [

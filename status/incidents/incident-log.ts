@@ -11,8 +11,8 @@ import {
 	isDetectedFromTraffic,
 	isRoutineOrder,
 } from "../../protocol/routes/incidents.ts";
+import { mayHideRoutes } from "../conclusions.ts";
 import { hidePasswords } from "../hide-secrets.ts";
-import { mayHideRoutes } from "../unknown-facts.ts";
 import { isCertificateResolved, isIncident } from "./open-incidents.ts";
 
 /**

@@ -5,7 +5,7 @@ import {
 	parseDeploymentKey,
 	parseResult,
 } from "../../protocol/catalog/deployments.ts";
-import { hasLeader } from "../unknown-facts.ts";
+import { hasLeader } from "../conclusions.ts";
 import type { Change } from "./message.ts";
 import { buildChange } from "./rules.ts";
 

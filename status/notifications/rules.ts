@@ -7,9 +7,9 @@ import {
 	unknownCodes,
 } from "../../protocol/api/index.ts";
 import { isDetectedFromTraffic, isRoutineOrder } from "../../protocol/routes/incidents.ts";
+import { hasLeader, mayHideRoutes } from "../conclusions.ts";
 import { problemsPerCodeMax } from "../finding.ts";
 import { hidePasswords } from "../hide-secrets.ts";
-import { hasLeader, mayHideRoutes } from "../unknown-facts.ts";
 import type { Change } from "./message.ts";
 
 /** The fields of a problem that are included in messages. */

@@ -1,7 +1,7 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { ClusterStatus } from "../../protocol/api/index.ts";
+import { hasLeader } from "../conclusions.ts";
 import { compareProblems } from "../finding.ts";
-import { hasLeader } from "../unknown-facts.ts";
 import type { Change } from "./message.ts";
 import { type Claims, closedClaimsMax, openClaimsMax, type Peers, shortHash } from "./peers.ts";
 import {

@@ -1,5 +1,5 @@
 /** Treats a machine that is joining, or returning from maintenance, as starting instead of broken. */
-import type { RouteReport, Tool } from "../../protocol/api/index.ts";
+import { memberStatus, type RouteReport, type Tool } from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
 import { findNodesInMaintenance, isAboutMachine, isServedWithout } from "./maintenance.ts";
@@ -8,13 +8,12 @@ import { findNodesInMaintenance, isAboutMachine, isServedWithout } from "./maint
 export const joiningTag = "disco_joining";
 export const arrivalMsMax = 60_000;
 
-const aliveStatus = 1;
 const startupCodes: readonly Finding["Code"][] = ["balancer-down", "balancer-not-ready", "server-separate"];
 
 type ArrivalFacts = Pick<Facts, "members" | "balancers" | "unhealthy">;
 
 function findArrivals(facts: ArrivalFacts, nowMs: number): readonly string[] {
-	const joining = facts.members.filter(({ Tags, Status }) => Status === aliveStatus && joiningTag in Tags);
+	const joining = facts.members.filter(({ Tags, Status }) => Status === memberStatus.alive && joiningTag in Tags);
 
 	const inMaintenance = findNodesInMaintenance(facts);
 	const hasOtherBalancer = isServedWithout(inMaintenance, facts);

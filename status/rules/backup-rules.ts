@@ -5,7 +5,7 @@ import {
 	readIncarnation,
 	type TaggedMember,
 } from "../../protocol/api/incarnation.ts";
-import { backupStateOf, isFromFuture, type StatusOverview } from "../../protocol/api/index.ts";
+import { backupStateOf, isFromFuture, memberStatus, type StatusOverview } from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 
@@ -17,11 +17,8 @@ type PoolFacts = Pick<Facts, "node" | "members" | "leader">;
  */
 const graceMs = 60_000;
 
-/** The gossip status of a live member. */
-const aliveStatus = 1;
-
 function aliveMembers({ members }: PoolFacts) {
-	return members.filter(({ Status }) => Status === aliveStatus);
+	return members.filter(({ Status }) => Status === memberStatus.alive);
 }
 
 /**

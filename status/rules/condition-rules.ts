@@ -1,9 +1,12 @@
-import { conditionTags, freeBytesMin, freeBytesWarning, stateWarningPercent } from "../../protocol/api/index.ts";
+import {
+	conditionTags,
+	freeBytesMin,
+	freeBytesWarning,
+	memberStatus,
+	stateWarningPercent,
+} from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
-
-/** The gossip status of a live member. */
-const aliveStatus = 1;
 
 export const diskAdvice =
 	"remove other files (old logs, images) or enlarge the disk. Do not remove files from the data directory";
@@ -57,7 +60,7 @@ function findQuotaProblems(facts: Facts): readonly Finding[] {
 }
 
 function aliveServers({ members }: Pick<Facts, "members">): Facts["members"] {
-	return members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus);
+	return members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.alive);
 }
 
 /** Returns whether a server announces that its disk is full or nearly full. */

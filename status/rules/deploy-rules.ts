@@ -1,15 +1,16 @@
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { listWithMore } from "../../lib/text/lists.ts";
 import { shellWord } from "../../lib/text/shell.ts";
+import { memberStatus } from "../../protocol/api/index.ts";
 import type { ProjectCoverage } from "../../protocol/catalog/coverage.ts";
 import { deploymentKey } from "../../protocol/catalog/deployments.ts";
+import { atNode, splitAtNode } from "../../protocol/catalog/instance-name.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
 import { findLeftBehind, listReportedContainers, type PlacedContainer } from "../left-behind.ts";
 
 /** The maximum number of services that a message lists. */
 const namesMax = 5;
-const aliveStatus = 1;
 
 /** Reports deployments that still have pending services, although `disco deploy` is no longer running. */
 export function findUnfinishedDeployments(facts: Facts): readonly Finding[] {
@@ -34,9 +35,9 @@ export function findUnfinishedDeployments(facts: Facts): readonly Finding[] {
 function chooseAdvice(project: string, pending: readonly string[], { members, isFiltered, isRemote }: Facts): string {
 	const deleteRecord = `disco kv delete ${shellWord(deploymentKey(project, "lock"))}`;
 
-	const liveNodes = new Set(members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name));
+	const liveNodes = new Set(members.filter(({ Status }) => Status === memberStatus.alive).map(({ Name }) => Name));
 	const knowsAllNodes = liveNodes.size > 0 && !isFiltered && !isRemote;
-	const isOnLiveNode = (key: string) => liveNodes.has(key.slice(key.indexOf("@") + 1));
+	const isOnLiveNode = (key: string) => liveNodes.has(splitAtNode(key).node);
 
 	if (knowsAllNodes && !pending.some(isOnLiveNode))
 		return `these machines are down or have left; deploy to them when they return, or if they are permanently gone, run ${deleteRecord}`;
@@ -56,7 +57,7 @@ export function findMissedDeployments({ deployments, tools, routes }: Facts): re
 
 		// An unfinished service has its own warning. While all covered machines are silent, their version is unknown.
 		const missed = findLeftBehind(Coverage, reported, routes).filter(
-			({ Service, Node }) => !Object.hasOwn(Pending, `${Service}@${Node}`) && isComparable(Service),
+			({ Service, Node }) => !Object.hasOwn(Pending, atNode(Service, Node)) && isComparable(Service),
 		);
 
 		return [...groupBy(missed, ({ Node }) => Node)].map(([node, containers]) => {
@@ -76,7 +77,7 @@ export function findMissedDeployments({ deployments, tools, routes }: Facts): re
 					Coverage,
 					byService.map(([service]) => service),
 				),
-				about("cluster", `${project}@${node}`),
+				about("cluster", atNode(project, node)),
 			);
 		});
 	});

@@ -8,8 +8,8 @@ import {
 	isUserService,
 	type ServiceCounts,
 	type ServiceRow,
+	servicesCommand,
 } from "../service-rows.ts";
-import { servicesCommand } from "../services-command.ts";
 
 const codeByState = {
 	DOWN: "service-down",

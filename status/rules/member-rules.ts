@@ -1,14 +1,12 @@
 import { formatDuration } from "../../lib/duration.ts";
 import { shellWord } from "../../lib/text/shell.ts";
+import { memberStatus } from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, joinHint, removalCommand, warning } from "../finding.ts";
 import { isLoopbackOrSocket } from "./addresses.ts";
 import { actionableJoinFailure, requiredServerCount } from "./server-rules.ts";
 import { readBuildVersion, upgradeAdvice } from "./versions.ts";
 
-/** The gossip statuses of a live member and a failed one. */
-const aliveStatus = 1;
-const failedStatus = 4;
 /** A larger clock skew interferes with TTLs and certificates, and makes logs hard to compare. */
 const clockDifferenceMsMax = 2_000;
 
@@ -63,7 +61,7 @@ export function findClockSkew({ clocks }: Pick<Facts, "clocks">): readonly Findi
 }
 
 function findMixedVersions({ members }: Facts): readonly Finding[] {
-	const aliveMembers = members.filter(({ Status }) => Status === aliveStatus);
+	const aliveMembers = members.filter(({ Status }) => Status === memberStatus.alive);
 	const builds = [...new Set(aliveMembers.map(({ Tags }) => readBuildVersion(Tags)))].filter((build) => build !== "");
 
 	// disco and Consul agents may share a pool, so each product's versions are compared only with each other.
@@ -84,7 +82,8 @@ function findDuplicateIds({ members }: Facts): readonly Finding[] {
 	const byId = new Map<string, string[]>();
 	for (const { Name, Addr, Port, Status, Tags } of members) {
 		const id = Tags["id"] ?? "";
-		if (Status === aliveStatus && id !== "") byId.set(id, [...(byId.get(id) ?? []), `${Name} at ${Addr}:${Port}`]);
+		if (Status === memberStatus.alive && id !== "")
+			byId.set(id, [...(byId.get(id) ?? []), `${Name} at ${Addr}:${Port}`]);
 	}
 
 	return [...byId.values()]
@@ -102,7 +101,9 @@ function findDuplicateIds({ members }: Facts): readonly Finding[] {
 function findAdvertisedLoopback({ advertiseAddress, isDev, members }: Facts): readonly Finding[] {
 	if (isDev || !isLoopbackOrSocket(advertiseAddress)) return [];
 
-	const hasRemoteMember = members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopbackOrSocket(Addr));
+	const hasRemoteMember = members.some(
+		({ Addr, Status }) => Status === memberStatus.alive && !isLoopbackOrSocket(Addr),
+	);
 	if (!hasRemoteMember) return [];
 
 	return [
@@ -150,7 +151,7 @@ function findFailedMembers(facts: Facts): readonly Finding[] {
 		leader !== "" || voters.filter(({ isAlive }) => isAlive).length >= requiredServerCount(voters.length, facts);
 
 	return members
-		.filter(({ Status }) => Status === failedStatus)
+		.filter(({ Status }) => Status === memberStatus.failed)
 		.flatMap(({ Name, Tags }) => {
 			if (Tags["role"] !== "consul") return [describeFailedAgent(Name)];
 
@@ -176,7 +177,7 @@ function findFailedMembers(facts: Facts): readonly Finding[] {
 function findDuplicateNames({ members, nameConflicts }: Facts): readonly Finding[] {
 	const byName = new Map<string, string[]>();
 	for (const { Name, Addr, Port, Status } of members) {
-		if (Status !== aliveStatus) continue;
+		if (Status !== memberStatus.alive) continue;
 		const key = Name.toLowerCase();
 		byName.set(key, [...(byName.get(key) ?? []), `${Name} at ${Addr}:${Port}`]);
 	}

@@ -1,5 +1,5 @@
 import { shellWord } from "../../lib/text/shell.ts";
-import { unconnectedKeys } from "../../protocol/catalog/unconnected-network.ts";
+import { unconnectedKeys } from "../../protocol/catalog/container-instances.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure } from "../finding.ts";
 

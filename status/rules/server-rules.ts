@@ -1,5 +1,6 @@
 import { shellWord } from "../../lib/text/shell.ts";
 import { readIncarnation } from "../../protocol/api/incarnation.ts";
+import { memberStatus } from "../../protocol/api/index.ts";
 import type { Facts, ServerFact } from "../facts.ts";
 import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
 import { findAgentIncarnation } from "./backup-rules.ts";
@@ -11,10 +12,6 @@ import { upgradeAdvice } from "./versions.ts";
 const leaderChangesMax = 4;
 /** Servers that have just started elect a leader within this time. */
 const electionMsMax = 15_000;
-
-/** The gossip statuses of a live member and a failed one. */
-const aliveStatus = 1;
-const failedStatus = 4;
 
 /** Returns how many servers must be alive to elect a leader: a quorum, or just one if their log is in etcd. */
 export function requiredServerCount(voterCount: number, { isOnEtcd }: Pick<Facts, "isOnEtcd">): number {
@@ -190,13 +187,17 @@ function describeRecoverStep(
 /** Explains why no servers are known from the Raft configuration. */
 function explainMissingServers({ isServer, members, nodeId }: Facts): string {
 	if (!isServer) {
-		const knowsLiveServer = members.some(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus);
+		const knowsLiveServer = members.some(
+			({ Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.alive,
+		);
 		return knowsLiveServer ? "the servers are not responding" : "this agent has not found any servers";
 	}
 
 	const self = members.find(({ Tags }) => Tags["id"] === nodeId);
 	const expected = Number(self?.Tags["expect"] ?? 0);
-	const present = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus).length;
+	const present = members.filter(
+		({ Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.alive,
+	).length;
 	return expected > 1
 		? `the cluster has not been bootstrapped yet; it is waiting for ${expected} servers, and ${present} ${present === 1 ? "is" : "are"} present`
 		: "this server does not belong to a cluster yet";
@@ -244,7 +245,7 @@ function findLowFailureTolerance(facts: Facts): readonly Finding[] {
 function listFailedServerNames(voters: readonly ServerFact[], members: Facts["members"]): readonly string[] {
 	const failedVoterNames = voters.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
 	const gossipOnlyNames = members
-		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === failedStatus)
+		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.failed)
 		.map(({ Name }) => Name)
 		.filter((name) => !voters.some((voter) => voter.name === name));
 	return [...failedVoterNames, ...gossipOnlyNames];
@@ -300,7 +301,9 @@ function findSeparateServers({ servers, members, leader, node }: Facts): readonl
 
 	return members
 		.filter(({ Tags }) => readIncarnation(Tags) === agentIncarnation)
-		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && !known.has(Tags["id"] ?? ""))
+		.filter(
+			({ Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.alive && !known.has(Tags["id"] ?? ""),
+		)
 		.map(({ Name, Tags }) =>
 			failure(
 				"server-separate",

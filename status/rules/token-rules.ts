@@ -1,3 +1,4 @@
+import { memberStatus } from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure } from "../finding.ts";
 
@@ -7,9 +8,6 @@ export const rejectedTokensTag = "disco_rejected";
 /** The names in that tag. `issued` is the agent token that a machine received when it joined a secure cluster. */
 export const ownTokenNames = ["issued", "agent", "dns", "default", "files"] as const;
 export type OwnTokenName = (typeof ownTokenNames)[number];
-
-/** The gossip status of a live member. */
-const aliveStatus = 1;
 
 const catalogEffect = "it cannot update its node in the catalog";
 
@@ -26,7 +24,7 @@ const tokens: Readonly<Record<OwnTokenName, { readonly type: string; readonly ef
 export function findRejectedTokens(facts: Facts): readonly Finding[] {
 	return facts.members.flatMap((member) => {
 		const announced = member.Tags[rejectedTokensTag]?.split(",");
-		if (announced === undefined || member.Status !== aliveStatus) return [];
+		if (announced === undefined || member.Status !== memberStatus.alive) return [];
 
 		// A newer agent may announce a name that this version does not know.
 		const names = ownTokenNames.filter((name) => announced.includes(name));

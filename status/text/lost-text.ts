@@ -1,9 +1,9 @@
+import { formatAge } from "../../lib/duration.ts";
 import { oneLine } from "../../lib/terminal/columns.ts";
 import { wrapText, wrapWithLabel } from "../../lib/terminal/wrap.ts";
 import { listWithOthers } from "../../lib/text/lists.ts";
 import type { LostServer, Problem } from "../../protocol/api/index.ts";
 import { removalCommand } from "../finding.ts";
-import { formatAge } from "./age.ts";
 
 const label = "LOST  ";
 const namesMax = 11;

@@ -1,11 +1,10 @@
-import { describeDuration } from "../../lib/duration.ts";
+import { describeDuration, formatAge } from "../../lib/duration.ts";
 import { formatColumns, oneLine } from "../../lib/terminal/columns.ts";
 import { wrapText, wrapWithLabel } from "../../lib/terminal/wrap.ts";
 import { showInvisible } from "../../lib/text/index.ts";
 import type { ClusterStatus, Problem, ProblemCode, StatusOverview } from "../../protocol/api/index.ts";
+import { selectShownProblems } from "../conclusions.ts";
 import { formatServingCount } from "../service-rows.ts";
-import { selectShownProblems } from "../shown-problems.ts";
-import { formatAge } from "./age.ts";
 import { formatProblemCode, routeCodes, serviceCodes, toFinding } from "./finding.ts";
 import { formatDegradedByLoss, formatLostServers } from "./lost-text.ts";
 import { formatFindings } from "./report.ts";

@@ -3,7 +3,7 @@ import { omitUndefined } from "../../lib/collections/omit-undefined.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseLogFormat, parseLogLevel } from "../../lib/log/index.ts";
 import { syslogConfig } from "../../lib/log/syslog.ts";
-import { expandHome } from "../../lib/node/home-path.ts";
+import { expandHome } from "../../lib/node/config-paths.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { usesSourcePlaceholder } from "./commands.ts";

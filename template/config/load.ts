@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { listConfigNames } from "../../lib/node/config-directory.ts";
+import { listConfigNames } from "../../lib/node/config-paths.ts";
 import { readTextFileSync } from "../../lib/node/read-text.ts";
 import { environmentLayer } from "./environment.ts";
 import { parseConfigLayer } from "./file-schema.ts";

@@ -2,7 +2,7 @@ import type { Client } from "../../client/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nearest } from "../../lib/text/nearest.ts";
-import { missingServiceAdvice } from "../../protocol/catalog/missing-service.ts";
+import { missingServiceAdvice } from "../../protocol/catalog/container-instances.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/dependency.ts";
 
 /**

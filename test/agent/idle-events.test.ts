@@ -1,16 +1,16 @@
 // A whole agent runs on simulated timers and comes to rest. Each event must then be noticed as soon as the agent's
 // polls noticed it before they could sleep. The next idle tick would be too late.
+
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout as realPause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { memberStatusNumbers } from "../../agent/http/index.ts";
 import { type Client, createClient } from "../../client/index.ts";
 import { Activity } from "../../lib/env/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import type { RouteReport } from "../../protocol/api/index.ts";
+import { memberStatus, type RouteReport } from "../../protocol/api/index.ts";
 import { incidentPrefix } from "../../protocol/routes/incidents.ts";
 import { externalNode } from "../../protocol/routes/keys.ts";
 import { startEmbeddedAgent } from "../support/embedded-agent.ts";
@@ -172,11 +172,11 @@ it("notices that a member which joined during the rest is lost", async () => {
 	const args = ["-server=false", "-hcl=leave_on_terminate=false", `-retry-join=127.0.0.1:${first?.Port}`];
 	const second = await startAgent({ hostName: "n2", args });
 	const hasStatus = async (status: number) => (await direct.agent.members())[1]?.Status === status;
-	await expectWithin(pollMs, () => hasStatus(memberStatusNumbers.alive));
+	await expectWithin(pollMs, () => hasStatus(memberStatus.alive));
 	await rest();
 
 	await second.stop();
-	await expectWithin(10_000, () => hasStatus(memberStatusNumbers.failed));
+	await expectWithin(10_000, () => hasStatus(memberStatus.failed));
 	await expectWithin(pollMs, () => hasProblem("member-failed"));
 });
 

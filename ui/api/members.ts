@@ -25,7 +25,7 @@ export function isServer(member: AgentMember | undefined): boolean {
 }
 
 /**
- * Returns a member's software version: `disco 0.9.0` or `Consul 1.14.4`. The `build` tag of a disco member is
+ * Returns a member's software version: `disco VERSION` or `Consul VERSION`. The `build` tag of a disco member is
  * `API_VERSION:VERSION:disco`. In Consul, the tag begins with Consul's version.
  */
 export function describeVersion(member: AgentMember | undefined): string {

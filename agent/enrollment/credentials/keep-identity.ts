@@ -1,4 +1,4 @@
-import { isCausedBy } from "../../../lib/error-causes.ts";
+import { isCausedBy } from "../../../lib/errors.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import { changeIdentity, signerAccess, toCaKey } from "../identity/index.ts";

@@ -1,5 +1,4 @@
-import { isCausedBy } from "../../../lib/error-causes.ts";
-import { errorCode, errorMessage } from "../../../lib/errors.ts";
+import { errorCode, errorMessage, isCausedBy } from "../../../lib/errors.ts";
 import { encryptionFailures } from "../index.ts";
 
 /** Why an agent cannot join others. `disco doctor` prints it. */

@@ -1,7 +1,7 @@
+import { sameBytes } from "../../../lib/collections/bytes.ts";
 import type { Address, Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { encode, Reader } from "../../../lib/msgpack/index.ts";
-import { sameBytes } from "../../util/same-bytes.ts";
 import type { BroadcastQueue } from "../swim/broadcast-queue.ts";
 import { addressBytes, hostFromBytes } from "../swim/pool-node.ts";
 import {

@@ -1,7 +1,7 @@
+import { sameBytes } from "../../../lib/collections/bytes.ts";
 import type { Address, Clock, Random } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { encode } from "../../../lib/msgpack/index.ts";
-import { sameBytes } from "../../util/same-bytes.ts";
 import {
 	type Alive,
 	alive,

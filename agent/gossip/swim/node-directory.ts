@@ -1,5 +1,5 @@
+import { sameBytes } from "../../../lib/collections/bytes.ts";
 import type { Address } from "../../../lib/env/index.ts";
-import { sameBytes } from "../../util/same-bytes.ts";
 
 /** A node's description of itself. It is immutable: a changed description is a new object. */
 export interface Announcement {

@@ -1,6 +1,6 @@
+import { sameBytes } from "../../../lib/collections/bytes.ts";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { sameBytes } from "../../util/same-bytes.ts";
 
 /**
  * The gossip encryption keys of a pool. The first (primary) key encrypts, and every key is tried for decryption. Error

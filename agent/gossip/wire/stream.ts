@@ -1,8 +1,7 @@
-import { concatBytes } from "../../../lib/collections/concat-bytes.ts";
+import { concatBytes } from "../../../lib/collections/bytes.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { decode, encode, Reader, Writer } from "../../../lib/msgpack/index.ts";
-import { decrypt, encrypt } from "./encryption.ts";
-import { encryptionFailures } from "./encryption-failures.ts";
+import { decrypt, encrypt, encryptionFailures } from "./encryption.ts";
 import {
 	additionalData,
 	compressMessage,

@@ -1,6 +1,6 @@
 import type { WriteOptions } from "../../endpoints/index.ts";
 import { badRequest } from "./failures.ts";
-import { isPrintable } from "./printable.ts";
+import { isPrintable } from "./paths.ts";
 import { writeOptions } from "./read-options.ts";
 import type { ApiRequest, Context } from "./route.ts";
 

@@ -1,3 +1,4 @@
+import { DiscoError } from "../../../lib/errors.ts";
 import type { StringMap } from "../../endpoints/index.ts";
 import { badRequest } from "./failures.ts";
 import type { ApiRequest } from "./route.ts";
@@ -47,4 +48,17 @@ export function parsePassingParam({ query }: ApiRequest): boolean {
 	const passing = parseBoolean(text);
 	if (passing === undefined) throw badRequest("Invalid value for ?passing");
 	return passing;
+}
+
+/**
+ * Parses a parameter in the range 0 to 2^64-1. Fails with `NUMBER_INVALID`, which results in status 500, as in Consul.
+ */
+export function parseUint64(text: string, parameter: string): bigint {
+	if (!/^\d+$/.test(text) || BigInt(text) > 0xffff_ffff_ffff_ffffn) {
+		throw new DiscoError(
+			"NUMBER_INVALID",
+			`strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax (${parameter} must be a whole number from 0 to 2^64-1)`,
+		);
+	}
+	return BigInt(text);
 }

@@ -1,4 +1,3 @@
-import { isPrintable } from "./printable.ts";
 import { decodePercent } from "./query-string.ts";
 
 /**
@@ -64,4 +63,12 @@ export function withoutOrigin(target: string): string {
 	if (origin === undefined) return target;
 	const rest = target.slice(origin.length);
 	return rest.startsWith("/") ? rest : `/${rest}`;
+}
+
+/** The characters of Go's `unicode.IsPrint`: letters, marks, numbers, punctuation, symbols and the ASCII space. */
+const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
+
+/** Returns whether Consul accepts the text in a path, and therefore as a key. */
+export function isPrintable(text: string): boolean {
+	return printable.test(text);
 }

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { parseWeight, weightMax } from "../../../protocol/catalog/weight.ts";
+import { parseWeight, weightMax } from "../../../protocol/catalog/service-meta.ts";
 import type { AgentAction } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { parseEnableParam } from "../handler/parameters.ts";

@@ -2,7 +2,7 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import type { UserEvent } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
-import { parseUint64 } from "../handler/numbers.ts";
+import { parseUint64 } from "../handler/parameters.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
 import { filteredByAclsHeader } from "../handler/response-headers.ts";

@@ -32,8 +32,8 @@ const entryTypes = new Map(Object.entries(entryTypeNumbers).map(([type, number])
 
 /**
  * A server that is catching up may have lost its data, so its vote must not count fully. It signals this by appending
- * this suffix to its ID. A new field would not work, because version 0.3.0 would ignore it, whereas that version
- * already treats an unknown ID as a server without data.
+ * this suffix to its ID. A new field would not work, because a server that does not know it would ignore it, whereas
+ * every server treats an unknown ID as a server without data.
  */
 const catchingUpSuffix = "/catching-up";
 

@@ -1,5 +1,5 @@
 import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
-import { concatBytes } from "../../../lib/collections/concat-bytes.ts";
+import { concatBytes } from "../../../lib/collections/bytes.ts";
 import type { Clock, Connection, Timer } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { FrameReader } from "./frame-reader.ts";

@@ -1,4 +1,4 @@
-import { sameBytes } from "../../util/same-bytes.ts";
+import { sameBytes } from "../../../lib/collections/bytes.ts";
 
 /**
  * Checks the properties that must hold at every moment of every run (Raft paper, figure 3), and records the first

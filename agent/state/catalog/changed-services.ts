@@ -1,6 +1,6 @@
 import { flatMapInSteps, type Steps } from "../../../lib/async/steps.ts";
 import type { ChangedService, ServiceChanges } from "../../../protocol/api/index.ts";
-import { routeMetaKeys } from "../../../protocol/catalog/route-meta-keys.ts";
+import { routeMetaKeys } from "../../../protocol/routes/meta-keys.ts";
 import type { ServiceRecord } from "../records.ts";
 import type { CatalogTables, ServiceIndex } from "./tables.ts";
 

@@ -1,6 +1,6 @@
 import type { Steps } from "../../../lib/async/steps.ts";
+import { sameBytes } from "../../../lib/collections/bytes.ts";
 import { assert, DiscoError } from "../../../lib/errors.ts";
-import { sameBytes } from "../../util/same-bytes.ts";
 import { byteOrderKey, compositeKey, flatCopy } from "../byte-order.ts";
 import { DeletedTree } from "../deleted-tree.ts";
 import type { Journal } from "../journal.ts";

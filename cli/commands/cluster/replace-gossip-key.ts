@@ -6,6 +6,7 @@ import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { listWithMore } from "../../../lib/text/lists.ts";
+import { memberStatus } from "../../../protocol/api/index.ts";
 
 /** The maximum number of polls while waiting for all agents to have the new key. */
 const pollsMax = 30;
@@ -16,7 +17,6 @@ const pollsMax = 30;
 const attemptsMax = 6;
 const pauseMs = 1_000;
 const namesMax = 5;
-const aliveStatus = 1;
 
 /**
  * Installs a new key on every agent, makes it the primary key, and removes the others. Fails before any step that would
@@ -59,7 +59,7 @@ async function findReasonToUseGossip({ agent, catalog, membership }: Client): Pr
 	const { Config: config } = await agent.self();
 	const members = [...(await agent.members()), ...(config.Server ? await agent.members({ wan: true }) : [])];
 	const consulMembers = members.filter(
-		({ Status, Tags }) => Status === aliveStatus && !Tags["build"]?.endsWith(":disco"),
+		({ Status, Tags }) => Status === memberStatus.alive && !Tags["build"]?.endsWith(":disco"),
 	);
 
 	const localAgents = await membership.agents().catch((error: unknown) => {

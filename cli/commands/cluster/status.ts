@@ -1,12 +1,10 @@
 import { type AdmittedAgent, type Client, isHttpStatus } from "../../../client/index.ts";
 import { formatColumns } from "../../../lib/terminal/columns.ts";
+import { memberStatus } from "../../../protocol/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { formatCaProgress } from "./ca-progress.ts";
-
-/** The status code of a gossip member that is alive. */
-const aliveStatus = 1;
 
 export const status = simpleCommand({
 	usage: "[options]",
@@ -70,13 +68,13 @@ function collectNodeStates(members: GossipMembers, wanMembers: GossipMembers): R
 	// Another datacenter has a single entry, `*.NAME`, and is alive if any of its servers is.
 	for (const { Status: code, Tags: tags } of wanMembers) {
 		const entry = `*.${tags["dc"]}`;
-		if (code === aliveStatus || !statesByNode.has(entry)) statesByNode.set(entry, describeStatusCode(code));
+		if (code === memberStatus.alive || !statesByNode.has(entry)) statesByNode.set(entry, describeStatusCode(code));
 	}
 	return statesByNode;
 }
 
 function describeStatusCode(code: number): string {
-	return code === aliveStatus ? "alive" : "not reachable";
+	return code === memberStatus.alive ? "alive" : "not reachable";
 }
 
 /** Returns the stage of a cluster that is still being secured, or undefined if it is secure. */

@@ -1,10 +1,8 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { memberStatus } from "../../../protocol/api/index.ts";
 import type { Migration } from "./migration.ts";
 import { parseHost, type Side } from "./side.ts";
-
-/** The gossip status of a member that is alive. */
-const aliveStatus = 1;
 
 /**
  * Returns the names of agents that are in the gossip pools of both the old and the new servers. No such agent may exist
@@ -22,7 +20,7 @@ export function findSharedAgents(from: Pick<Side, "members">, to: Pick<Side, "me
 export async function assertPoolsSeparate({ from }: Pick<Migration, "from">, client: Client): Promise<void> {
 	const members = await client.agent.members();
 	const shared = findSharedAgents(from, {
-		members: members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name),
+		members: members.filter(({ Status }) => Status === memberStatus.alive).map(({ Name }) => Name),
 	});
 	if (shared.length > 0)
 		throw new DiscoError("AGENTS_USE_BOTH", `these agents already know the new servers: ${shared.join(", ")}`);

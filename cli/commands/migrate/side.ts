@@ -1,10 +1,8 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { AgentMember, Keyring, RaftServer } from "../../../protocol/api/index.ts";
+import { type AgentMember, type Keyring, memberStatus, type RaftServer } from "../../../protocol/api/index.ts";
 
-/** The gossip status of a member that is alive. */
-const aliveStatus = 1;
 const keyringAttemptsMax = 5;
 const keyringPauseMs = 1_000;
 
@@ -87,11 +85,11 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		leaderAddress: leaderAddress ?? "",
 		joinAddresses: serverMembers.map(gossipAddress),
 		remoteServers: wanMembers.filter(
-			({ Tags, Status }) => Tags["dc"] !== self.Config.Datacenter && Status === aliveStatus,
+			({ Tags, Status }) => Tags["dc"] !== self.Config.Datacenter && Status === memberStatus.alive,
 		),
 		hasData: keyNames.value.length > 0 || Object.keys(services.value).some((name) => name !== "consul"),
-		members: members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name),
-		clients: members.filter(({ Tags, Status }) => Tags["role"] !== "consul" && Status === aliveStatus),
+		members: members.filter(({ Status }) => Status === memberStatus.alive).map(({ Name }) => Name),
+		clients: members.filter(({ Tags, Status }) => Tags["role"] !== "consul" && Status === memberStatus.alive),
 		gossipKey: primaryKeys[0],
 		hasOneKey: primaryKeys.length <= 1,
 	};
@@ -103,7 +101,7 @@ export async function readSide(client: Client, address: string): Promise<Side> {
  */
 export async function syncMembers(client: Client): Promise<void> {
 	const members = await client.agent.members();
-	const servers = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus);
+	const servers = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === memberStatus.alive);
 	// Ignore failures, because the pre-migration checks will detect a server that does not respond.
 	await Promise.all(servers.map((server) => client.agent.join(gossipAddress(server)).catch(() => undefined)));
 }

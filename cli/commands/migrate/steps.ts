@@ -4,7 +4,7 @@ import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
-import type { RaftServer } from "../../../protocol/api/index.ts";
+import { memberStatus, type RaftServer } from "../../../protocol/api/index.ts";
 import {
 	assertSameLeader,
 	findReachableServers,
@@ -281,8 +281,7 @@ async function waitForAgents(migration: Migration): Promise<void> {
 
 	for (;;) {
 		const members = await movedClient.agent.members();
-		const aliveStatus = 1;
-		const alive = new Set(members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name));
+		const alive = new Set(members.filter(({ Status }) => Status === memberStatus.alive).map(({ Name }) => Name));
 		const missing = from.clients.filter(({ Name }) => !alive.has(Name)).map(({ Name }) => Name);
 		if (missing.length === 0) return;
 

@@ -1,6 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
+import { memberStatus } from "../../../protocol/api/index.ts";
 import { readLostServers } from "../../../status/client/servers.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
@@ -71,8 +72,6 @@ async function forgetLostServer(client: Client, node: string, io: CommandIo): Pr
 }
 
 const requestTimeoutMs = 5_000;
-/** The gossip status of a member that has failed. */
-const failedStatus = 4;
 
 /**
  * Returns the error for an unknown node. It only suggests failed agents, so that a typo cannot lead to removing a
@@ -86,7 +85,7 @@ async function unknownMemberError(
 	const members = await client.agent.members({ wan });
 	const similar = nearest(
 		node,
-		members.filter(({ Status }) => Status === failedStatus).map(({ Name }) => Name),
+		members.filter(({ Status }) => Status === memberStatus.failed).map(({ Name }) => Name),
 	);
 	const hint =
 		similar === undefined ? `run disco members${wan ? " -wan" : ""} to list all members` : `did you mean ${similar}?`;

@@ -2,14 +2,16 @@ import { readJson } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { fittedColumns, formatPairs } from "../../../lib/terminal/columns.ts";
-import type { AgentMember } from "../../../protocol/api/index.ts";
+import { type AgentMember, memberStatus } from "../../../protocol/api/index.ts";
 import { type CommandIo, isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { allNodes } from "../../input/hidden-entries.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 /** Maps the numeric gossip status of a member to its name. */
-const statusNames: Readonly<Record<number, string>> = { 1: "alive", 2: "leaving", 3: "left", 4: "failed" };
+const statusNames: Readonly<Record<number, string>> = Object.fromEntries(
+	Object.entries(memberStatus).map(([name, status]) => [status, name]),
+);
 
 export const members = simpleCommand({
 	usage: "[options]",

@@ -1,11 +1,11 @@
 import type { MemberReachability } from "../../../client/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
+import { memberStatus } from "../../../protocol/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 const mismatchExitCode = 2;
-const aliveStatus = 1;
 
 export const reachability = simpleCommand({
 	usage: "[options]",
@@ -30,10 +30,10 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 			}),
 		);
 
-		const liveMembers = Members.filter(({ Status }) => Status === aliveStatus);
+		const liveMembers = Members.filter(({ Status }) => Status === memberStatus.alive);
 		// `AckMs` is null if the member did not acknowledge the message.
 		const aliveButSilent = liveMembers.filter(({ AckMs }) => AckMs === null);
-		const deadButResponding = Members.filter(({ Status, AckMs }) => Status !== aliveStatus && AckMs !== null);
+		const deadButResponding = Members.filter(({ Status, AckMs }) => Status !== memberStatus.alive && AckMs !== null);
 		const isConsistent = aliveButSilent.length === 0 && deadButResponding.length === 0 && Unknown.length === 0;
 
 		if (json) {

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import type { ServiceEntry } from "../../../protocol/api/index.ts";
-import { buildServiceRows } from "../../../status/service-rows.ts";
-import { servicesCommand } from "../../../status/services-command.ts";
+import { buildServiceRows, servicesCommand } from "../../../status/service-rows.ts";
 import { buildCheck } from "./check-flags.ts";
 import { listInstances, summarizeService } from "./instances.ts";
 import { formatServiceDetails, formatServiceList } from "./text.ts";

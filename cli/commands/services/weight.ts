@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/terminal/columns.ts";
-import { parseWeight, weightMax } from "../../../protocol/catalog/weight.ts";
+import { parseWeight, weightMax } from "../../../protocol/catalog/service-meta.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { type FoundInstance, findInstanceByName } from "../../input/find-instance.ts";

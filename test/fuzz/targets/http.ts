@@ -1,4 +1,4 @@
-import { parseUint64 } from "../../../agent/http/handler/numbers.ts";
+import { parseUint64 } from "../../../agent/http/handler/parameters.ts";
 import { checkRequestPath, cleanPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
 import { parseQueryString, type Query } from "../../../agent/http/handler/query-string.ts";
 import { withEscapedUrl } from "../../../agent/http/server/escape-url.ts";

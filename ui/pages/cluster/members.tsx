@@ -1,4 +1,5 @@
 import { useSignal } from "@preact/signals";
+import { memberStatus } from "../../../protocol/api/catalog.ts";
 import type { AgentMember } from "../../../protocol/api/index.ts";
 import { forceLeave, measureReachability } from "../../api/cluster.ts";
 import { describeVersion, isServer } from "../../api/members.ts";
@@ -21,7 +22,6 @@ const states: Readonly<Record<number, readonly [State, string]>> = {
 	3: ["none", "Left"],
 	4: ["critical", "Failed"],
 };
-const failedStatus = 4;
 
 /** Lists the agents of the datacenter, failed ones first. */
 export function Members({ members }: { readonly members: readonly AgentMember[] }) {
@@ -94,7 +94,7 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 						head: "",
 						width: 144,
 						class: "after end",
-						cell: ({ Name: name, Status }) => Status === failedStatus && <ForceLeaveButton name={name} />,
+						cell: ({ Name: name, Status }) => Status === memberStatus.failed && <ForceLeaveButton name={name} />,
 					},
 				]}
 			/>
@@ -105,7 +105,8 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 function memberState({ Name: name, Status: status }: AgentMember): readonly [State, string] {
 	// Autopilot marks a failed server as left when it removes it. Show such a server as lost, because it did not leave on
 	// purpose.
-	if (status !== failedStatus && lostServers.value.some((server) => server.name === name)) return ["critical", "Lost"];
+	if (status !== memberStatus.failed && lostServers.value.some((server) => server.name === name))
+		return ["critical", "Lost"];
 	return states[status] ?? ["none", "Unknown"];
 }
 

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { Problem } from "../../../protocol/api/index.ts";
 import { isCrashCode } from "../../../protocol/api/tools.ts";
-import { selectShownProblems } from "../../../status/shown-problems.ts";
+import { selectShownProblems } from "../../../status/conclusions.ts";
 import { problems, services, status } from "../../api/situation.ts";
 import { withShortDefaultReason } from "../../cause.ts";
 import { Section } from "../../components/page.tsx";

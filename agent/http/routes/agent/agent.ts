@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import type { Encodable } from "../../../../lib/json/index.ts";
-import { compareUtf8, encodeJson } from "../../../../lib/json/index.ts";
+import { compareUtf8, type Encodable, encodeJson } from "../../../../lib/json/index.ts";
 import { apiVersion, version as programVersion } from "../../../../lib/version.ts";
+import { memberStatus } from "../../../../protocol/api/index.ts";
 import type { AgentMemberRecord, LocalAgent, LocalCheck, LocalService } from "../../../local/index.ts";
 import { agentServiceJson, checkJson, mapJson, newRecord } from "../../../structs/index.ts";
 import { authorize } from "../../handler/authorize.ts";
@@ -139,14 +139,6 @@ function deriveWanMembers(local: LocalAgent, datacenter: string): AgentMemberRec
 	});
 }
 
-/** The numbers that the API uses for the status of a member. */
-export const memberStatusNumbers: Readonly<Record<AgentMemberRecord["status"], number>> = {
-	alive: 1,
-	leaving: 2,
-	left: 3,
-	failed: 4,
-};
-
 function memberJson(member: AgentMemberRecord): Encodable {
 	const [ProtocolMin = 1, ProtocolMax = 5, ProtocolCur = 2, DelegateMin = 2, DelegateMax = 5, DelegateCur = 4] =
 		member.versions ?? [];
@@ -155,7 +147,7 @@ function memberJson(member: AgentMemberRecord): Encodable {
 		Addr: member.address,
 		Port: member.port,
 		Tags: mapJson(member.tags),
-		Status: memberStatusNumbers[member.status],
+		Status: memberStatus[member.status],
 		ProtocolMin,
 		ProtocolMax,
 		ProtocolCur,

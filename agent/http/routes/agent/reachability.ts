@@ -1,10 +1,10 @@
 import { tryParseDurationMs } from "../../../../lib/duration.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
+import { memberStatus } from "../../../../protocol/api/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { memberStatusNumbers } from "./agent.ts";
 
 /** Maximum value of `?timeout`, which is how long to wait for replies. */
 const timeoutMsMax = 5 * 60_000;
@@ -33,7 +33,7 @@ async function reachability({ query }: ApiRequest, { pool }: Context): Promise<R
 			Name: member.name,
 			Addr: member.address,
 			Port: member.port,
-			Status: memberStatusNumbers[member.status],
+			Status: memberStatus[member.status],
 			AckMs: ackMs === undefined ? null : Math.round(ackMs * 1_000) / 1_000,
 		})),
 		Unknown: [...unknown],

@@ -4,7 +4,7 @@ import type { KvRecord, KvWrite } from "../../../endpoints/index.ts";
 import { keyJson } from "../../../structs/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { keyWriteOptions, readKeyName } from "../../handler/key-name.ts";
-import { parseUint64 } from "../../handler/numbers.ts";
+import { parseUint64 } from "../../handler/parameters.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";

@@ -4,7 +4,7 @@ import type { LostServer, ServerHealth } from "../../../endpoints/index.ts";
 import { autopilotInput, autopilotJson } from "../../../structs/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { parseUint64 } from "../../handler/numbers.ts";
+import { parseUint64 } from "../../handler/parameters.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";

@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
-import { isCausedBy } from "./error-causes.ts";
-import { DiscoError } from "./errors.ts";
+import { DiscoError, isCausedBy } from "./errors.ts";
 
 it("finds a code among the causes, and not in the messages", () => {
 	const causes = new AggregateError([new Error("TLS_FAILED"), new DiscoError("CONNECT_TIMEOUT", "")]);
