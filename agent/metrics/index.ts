@@ -1,3 +1,4 @@
+/** Defines the agent's metrics, and collects their values. */
 export { metricFilter, registerGauges } from "./agent-gauges.ts";
 export { countClientCalls, countServedCalls } from "./count-calls.ts";
 export { dumpOnSignal } from "./dump.ts";
