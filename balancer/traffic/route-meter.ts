@@ -66,10 +66,10 @@ export class RouteMeter {
 	}
 
 	/** Counts a visitor who gave up waiting for an instance, or while the route had none. */
-	addGiveUp(instance: MeteredInstance | undefined): void {
+	addGiveUp(instance: MeteredInstance | undefined, { wasConnected }: { readonly wasConnected: boolean }): void {
 		if (instance !== undefined) instance.tally.gaveUp++;
 		this.total.gaveUp++;
-		this.#gaveUpSinceReading++;
+		if (wasConnected) this.#gaveUpSinceReading++;
 	}
 
 	/** Adds the increases from one reading of the route's backend to the tallies. */
@@ -96,7 +96,7 @@ export class RouteMeter {
 		const servers = [...increases.values()].reduce(addIncreases, noIncrease);
 		const counts = routeCounts(route, backendIncrease.counts, servers.counts);
 
-		// The backend counts a visitor who gave up as a response with the status 400.
+		// The backend counts a connected visitor who gave up as a response with the status 400.
 		const ClientErrors = Math.max(0, counts.ClientErrors - this.#gaveUpSinceReading);
 		this.#gaveUpSinceReading = 0;
 		this.total.add(withFailures({ ...backendIncrease, counts: { ...counts, ClientErrors } }, lateFailures));
