@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { errorCode } from "../../lib/errors.ts";
 import type { KvChange } from "../endpoints/kv-types.ts";
-import { planChange } from "./kv-plan.ts";
 import { bytes, read, startServer, write } from "./testing/test-server.ts";
 
 async function start() {
@@ -57,15 +56,18 @@ describe("a previewed change", () => {
 		expect(await confirm(() => set("unrelated", "y"))).toEqual([undefined, false]);
 	});
 
-	it("deletes only the previewed versions, because other writes may be on their way through the log", async () => {
-		const { set, store } = await start();
-		await set("a/1", "x");
+	it.each([2, 4_100])("deletes no key that is written while a folder of %i keys is being deleted", async (count) => {
+		const { kv, change, set, all } = await start();
+		await Promise.all(Array.from({ length: count }, (_, at) => set(`a/${at}`, "x")));
+		const confirm = async (previewId = "") => codeOf(kv.change(remove, { ...write, isDryRun: false, previewId }));
 
-		const server = { store, entryBytesMax: 1_000 };
-		const { operations } = planChange(server, remove, { ...write, isDryRun: false, previewId: "any" });
-		expect(operations).toMatchObject([
-			{ verb: "delete-cas", key: "a/1", index: store.kvGet("a/1").value?.modifyIndex },
-		]);
+		const { preview: first } = await change(remove, true);
+		expect(await Promise.all([set("a/early", "y"), confirm(first?.id)])).toEqual([true, "KV_PREVIEW_OUTDATED"]);
+		expect(Object.keys(await all())).toHaveLength(count + 1);
+
+		const { preview: second } = await change(remove, true);
+		expect(await Promise.all([confirm(second?.id), set("a/late", "y")])).toEqual([undefined, true]);
+		expect(await all()).toEqual({ "a/late": "y 0" });
 	});
 
 	it.each([

@@ -6,6 +6,7 @@ import {
 	type KvChanged,
 	type KvChangeOptions,
 	type Server,
+	type SoleWriter,
 } from "../endpoints/index.ts";
 import { planChange } from "./kv-plan.ts";
 
@@ -15,15 +16,29 @@ import { planChange } from "./kv-plan.ts";
  */
 const attemptsMax = 5;
 
+interface ChangeContext {
+	readonly clock: Clock;
+	readonly options: KvChangeOptions;
+}
+
 /**
  * Applies a change to several keys (a copy, import, delete or undo) as one ordinary transaction, so that every version
  * of disco can read it from the log. Fails with the errors of `planChange`, with `KV_CONFLICT` if existing keys would
  * be overwritten, with `KV_PREVIEW_OUTDATED`, or with `KV_BUSY` if concurrent writes made every attempt fail.
  */
-export async function changeKeys(
-	server: Server,
+export function changeKeys(server: Server, change: KvChange, context: ChangeContext): Promise<KvChanged> {
+	// `delete-tree` has no condition, so it would also delete a key whose write is still on its way through the log.
+	const { previewId, isDryRun } = context.options;
+	const deletesTree = change.kind === "delete" && change.names.some((name) => name.endsWith("/"));
+	if (deletesTree && previewId && !isDryRun) return server.alone((writer) => planAndApply(writer, change, context));
+
+	return planAndApply(server, change, context);
+}
+
+async function planAndApply(
+	server: SoleWriter,
 	change: KvChange,
-	{ clock, options }: { readonly clock: Clock; readonly options: KvChangeOptions },
+	{ clock, options }: ChangeContext,
 ): Promise<KvChanged> {
 	await server.admit(options);
 

@@ -42,7 +42,6 @@ class PlanBuilder {
 	readonly #store: StateStore;
 	readonly #entryBytesMax: number;
 	readonly #permissions: KvChangePermissions | undefined;
-	readonly #isPreviewed: boolean;
 	readonly #operations: TxnOperation[] = [];
 	readonly created: string[] = [];
 	readonly changed: string[] = [];
@@ -54,11 +53,10 @@ class PlanBuilder {
 	readonly #replaced: KvRecord[] = [];
 	readonly #locked: string[] = [];
 
-	constructor({ store, entryBytesMax }: Source, { permissions, previewId }: KvChangeOptions) {
+	constructor({ store, entryBytesMax }: Source, { permissions }: KvChangeOptions) {
 		this.#store = store;
 		this.#entryBytesMax = entryBytesMax;
 		this.#permissions = permissions;
-		this.#isPreviewed = Boolean(previewId);
 	}
 
 	dependOn(record: KvRecord): void {
@@ -99,18 +97,6 @@ class PlanBuilder {
 		const { value } = withoutPause(this.#store.kvList(prefix));
 		for (const record of value) this.#noteDeletion(record);
 		if (value.length > 0) this.#addOperation({ verb: "delete-tree", key: prefix });
-	}
-
-	/**
-	 * Builds a change that only deletes. After a preview, it names each key with its index if they all fit, because
-	 * `delete-tree` would also delete a key whose write is still on its way through the log.
-	 */
-	buildDeletion(): KvPlan {
-		if (this.#isPreviewed && this.#fitsInOneChange(this.deleted, [])) {
-			this.#operations.length = 0;
-			for (const { key, modifyIndex: index } of this.#replaced) this.#addOperation({ verb: "delete-cas", key, index });
-		}
-		return this.build();
 	}
 
 	build(): KvPlan {
@@ -182,7 +168,7 @@ export function planChange(server: Source, change: KvChange, options: KvChangeOp
 				if (name.endsWith("/")) plan.removeTree(name);
 				else plan.remove(name);
 			}
-			return plan.buildDeletion();
+			return plan.build();
 		case "undo":
 			for (const { key, before } of previousStates(store, change.index, permissions)) {
 				if (before?.value !== undefined) plan.write(key, { value: before.value, flags: before.flags });

@@ -146,7 +146,7 @@ export { createProtection, hasProtectedInstances, noProtection, type Protection 
 export { filterResult, type ResultFilters } from "./response-filters.ts";
 export { parseRootDetails, signingKeyId } from "./root-details.ts";
 export { createSelections, type Selections } from "./selections.ts";
-export type { Server } from "./server.ts";
+export type { Server, SoleWriter } from "./server.ts";
 export { createSingleServerPool, lastPeerError, requireDataFormat, type ServerPool } from "./server-pool.ts";
 export { nodeDigests, type ServiceDigest, serviceDigests } from "./summaries/index.ts";
 export type { ToolEndpoints } from "./tool-endpoints.ts";

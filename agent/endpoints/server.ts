@@ -32,11 +32,18 @@ export interface Server {
 	/** Like `write`, but returns the command's full result and its log index. */
 	apply(options: WriteOptions, command: Command): Promise<Applied>;
 	/**
+	 * Runs `action` while no other write is under way, so that the state that it reads is the state that its command
+	 * changes. All other writes wait meanwhile, so it must write only through its argument.
+	 */
+	alone<Value>(action: (server: SoleWriter) => Promise<Value>): Promise<Value>;
+	/**
 	 * Performs only the checks that precede a read (with `consistency`) or a write (without it): fails if the datacenter
 	 * is wrong, or if a leader is required and there is none.
 	 */
 	admit(options: WriteOptions & Partial<Pick<ReadOptions, "consistency">>): Promise<void>;
 }
+
+export type SoleWriter = Pick<Server, "store" | "entryBytesMax" | "admit" | "apply">;
 
 export interface Applied {
 	readonly index: number;

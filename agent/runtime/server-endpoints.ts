@@ -46,6 +46,7 @@ import { entrySizeBytesMax, type LogState, paced, type ReplicatedLog } from "../
 import { type AclSettings, aclEndpoints } from "../security/authorization/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
+import { WriteGate } from "./write-gate.ts";
 
 interface ServerEndpointsOptions {
 	readonly store: StateStore;
@@ -123,6 +124,26 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 
 	const propose = (command: Command) => log.propose(encodeCommand(command));
 
+	const apply: Server["apply"] = async (writeOptions, command) => {
+		requireDatacenter(writeOptions, datacenter);
+		if (quota !== undefined) requireKnownStateSize(options);
+
+		const startedMs = options.clock.monotonicMs();
+		const { index, result } = await (quota === undefined ? propose(command) : quota.admit(command, propose));
+		const elapsedMs = options.clock.monotonicMs() - startedMs;
+
+		options.timeWrite?.(command.kind, elapsedMs);
+		// Remember when catalog changes were committed, so that their propagation to the tools can be traced.
+		if (command.kind === "register" || command.kind === "deregister") {
+			const endMs = options.clock.nowMs();
+			commits.add(index, endMs - elapsedMs, endMs);
+		}
+
+		if (!result.ok) throw result.error;
+		return { index, result };
+	};
+
+	const gate = new WriteGate();
 	const server: Server = {
 		clock: options.clock,
 		store,
@@ -144,24 +165,8 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return (await server.apply(writeOptions, command)).result.value;
 		},
 
-		async apply(writeOptions, command) {
-			requireDatacenter(writeOptions, datacenter);
-			if (quota !== undefined) requireKnownStateSize(options);
-
-			const startedMs = options.clock.monotonicMs();
-			const { index, result } = await (quota === undefined ? propose(command) : quota.admit(command, propose));
-			const elapsedMs = options.clock.monotonicMs() - startedMs;
-
-			options.timeWrite?.(command.kind, elapsedMs);
-			// Remember when catalog changes were committed, so that their propagation to the tools can be traced.
-			if (command.kind === "register" || command.kind === "deregister") {
-				const endMs = options.clock.nowMs();
-				commits.add(index, endMs - elapsedMs, endMs);
-			}
-
-			if (!result.ok) throw result.error;
-			return { index, result };
-		},
+		apply: (writeOptions, command) => gate.shared(() => apply(writeOptions, command)),
+		alone: (action) => gate.alone(() => action({ ...server, apply })),
 
 		// Checks that this server is the leader of the requested datacenter, for requests that do not read the state.
 		async admit(request) {
