@@ -197,7 +197,7 @@ describe("local agent", () => {
 			const agent = await start(change);
 			await register(agent, service("api-1"), [], container("a"));
 			await agent.setWeight("api-1", 9);
-			await agent.serviceMaintenance("api-1", true, "draining until noon", "");
+			await agent.serviceMaintenance("api-1", true, "draining until 2030-01-01T00:00:00.000Z", "");
 			await agent.serviceMaintenance("api-1", true, "broken", "");
 			return agent;
 		}
@@ -224,7 +224,7 @@ describe("local agent", () => {
 		it("includes neither a drain nor maintenance that has ended", async () => {
 			const agent = await startWithSettings();
 			await agent.serviceMaintenance("api-1", false, "", "");
-			await agent.serviceMaintenance("api-1", true, "draining until noon", "");
+			await agent.serviceMaintenance("api-1", true, "draining until 2030-01-01T00:00:00.000Z", "");
 			await agent.deregisterService("api-1");
 			await register(agent, service("api-1"), [], container("a"));
 			expect(settings(agent)).toEqual([9, undefined]);

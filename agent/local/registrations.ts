@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { isDrainReason } from "../../protocol/api/index.ts";
+import { parseDrain } from "../../protocol/api/index.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { type CheckPlan, inheritedServiceFields, maintenanceId, type Source } from "../registration/index.ts";
 import type { CatalogSync } from "./catalog-sync.ts";
@@ -135,7 +135,7 @@ export function createRegistrations({
 		if (!enable) return table.checks.has(id) ? deregisterCheck(id) : undefined;
 
 		// A container's drain ends by itself, so an operator's maintenance replaces it.
-		const isLasting = service?.container !== undefined && !isDrainReason(reason);
+		const isLasting = service?.container !== undefined && parseDrain(reason) === undefined;
 		const isNew = isLasting ? overrides.find(service)?.maintenance === undefined : !table.checks.has(id);
 		if (!isNew) return;
 

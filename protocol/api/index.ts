@@ -62,10 +62,11 @@ export type { KvChanges, KvCheck, KvPage, KvPageEntry, KvPair, KvRevision, KvSyn
 export type { SessionLocks } from "./locks.ts";
 export {
 	drainReasonPrefix,
+	formatDrain,
 	isDrainReason,
 	isMaintenanceCheck,
 	nodeMaintenanceId,
-	requestedDrainSuffix,
+	parseDrain,
 	serviceMaintenancePrefix,
 } from "./maintenance.ts";
 export type {

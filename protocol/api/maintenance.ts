@@ -16,5 +16,24 @@ export const drainReasonPrefix = "draining until ";
 
 export const isDrainReason = (reason: string): boolean => reason.startsWith(drainReasonPrefix);
 
-/** The end of a drain's reason if a user has asked for the drain, and the container is not known to be stopping. */
-export const requestedDrainSuffix = ", on request";
+/**
+ * A drain as it is recorded in a maintenance's reason: `draining until TIME`, followed by `, on request` if a user has
+ * started it. The reason is the only field of a maintenance that Consul and every release of disco store and forward.
+ */
+export interface Drain {
+	readonly untilMs: number;
+	/** Whether a user has asked for the drain. Otherwise, a registrator has started it, and will end it. */
+	readonly isRequested: boolean;
+}
+
+const drainPattern = /^draining until (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)(, on request)?$/;
+
+export function formatDrain({ untilMs, isRequested }: Drain): string {
+	return `${drainReasonPrefix}${new Date(untilMs).toISOString()}${isRequested ? ", on request" : ""}`;
+}
+
+/** Returns undefined for any other reason, even a similar one, because that is an operator's own text. */
+export function parseDrain(reason: string): Drain | undefined {
+	const [, until, suffix] = drainPattern.exec(reason) ?? [];
+	return until === undefined ? undefined : { untilMs: Date.parse(until), isRequested: suffix !== undefined };
+}

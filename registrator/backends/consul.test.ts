@@ -24,6 +24,9 @@ test.each([
 test.each([
 	["draining until 2030-01-01T00:00:00.000Z", true],
 	["draining until 2030-01-01T00:00:00.000Z, on request", false],
+	["draining until the disk is replaced", false],
+	["draining until 2030-01-01T00:00:00.000Z, says Ann", false],
+	["draining until disco deploy has replaced it", true],
 ])("is the maintenance %j a drain that the registrator ends? %s", async (Notes, isOurs) => {
 	const check = { CheckID: "_service_maintenance:web", Type: "maintenance", Notes };
 	const ended: string[] = [];

@@ -1,5 +1,5 @@
 import { tryParseDurationMs } from "../../../lib/duration.ts";
-import { drainReasonPrefix, requestedDrainSuffix } from "../../../protocol/api/index.ts";
+import { formatDrain } from "../../../protocol/api/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { ApiRequest, Context } from "../handler/route.ts";
 
@@ -19,5 +19,5 @@ export function drainReason({ query }: ApiRequest, { clock }: Context): string {
 			`Invalid value for ?for: ${JSON.stringify(text)}; expected a duration of at most 24h, such as 10s`,
 		);
 	}
-	return `${drainReasonPrefix}${new Date(clock.nowMs() + durationMs).toISOString()}${requestedDrainSuffix}`;
+	return formatDrain({ untilMs: clock.nowMs() + durationMs, isRequested: true });
 }
