@@ -9,6 +9,8 @@ export interface HealthServiceOptions extends ReadOptions {
 	readonly passing?: boolean;
 	/** disco only: shortens each check to the reason of its failure, and sets `Starting` if it has no result yet. */
 	readonly brief?: boolean;
+	/** disco only: sets `Starting` in each check that has no result yet. */
+	readonly starting?: boolean;
 }
 
 /** `/v1/health`: checks, and services with their checks. */
@@ -48,6 +50,7 @@ export function createHealthClient(requester: Requester): HealthClient {
  * Builds the query for listing instances. Like Consul's clients, it sends `passing=1` and not a bare `passing`, because
  * some proxies look for exactly that text.
  */
-function instancesQuery({ tags, passing, brief }: HealthServiceOptions) {
-	return { tag: tags, passing: passing === true ? 1 : undefined, brief: brief === true ? 1 : undefined };
+function instancesQuery({ tags, passing, brief, starting }: HealthServiceOptions) {
+	const flag = (isSet: boolean | undefined) => (isSet === true ? 1 : undefined);
+	return { tag: tags, passing: flag(passing), brief: flag(brief), starting: flag(starting) };
 }

@@ -1,4 +1,5 @@
 import type { ServiceEntry } from "../../protocol/api/index.ts";
+import { awaitsFirstResult, type CheckFacts } from "../../protocol/api/instance-state.ts";
 import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../protocol/catalog/container-instances.ts";
 import { replacementReason } from "../../protocol/catalog/deployments.ts";
 import { atNode } from "../../protocol/catalog/instance-name.ts";
@@ -11,7 +12,7 @@ export interface RouteInstance
 	readonly Meta: Readonly<Record<string, string>>;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;
-	/** The name of the first check that is not passing; empty if all are passing. */
+	/** The name of the first check that has failed. A critical instance without one is only starting. */
 	readonly Failing: string;
 	/**
 	 * Set while its agent is waiting for the registrator to confirm that the container still has this address. `Status`
@@ -54,8 +55,11 @@ export type InstanceLink =
 			readonly tls: string;
 	  };
 
-function summarizeChecks(checks: ServiceEntry["Checks"]): Pick<RouteInstance, "Status" | "Failing"> {
-	return { Status: worstStatus(checks), Failing: checks.find(({ Status }) => Status !== "passing")?.Name ?? "" };
+export function summarizeChecks(
+	checks: readonly (CheckFacts & { readonly Name: string })[],
+): Pick<RouteInstance, "Status" | "Failing"> {
+	const failed = checks.find((check) => check.Status === "critical" && !awaitsFirstResult(check));
+	return { Status: worstStatus(checks), Failing: failed === undefined ? "" : failed.Name || failed.CheckID };
 }
 
 /** Converts an entry from the health API into a `RouteInstance`. */

@@ -226,7 +226,7 @@ export class RoutedServices {
 			{ ...this.#context, signal, onError: handleError },
 			`the service ${followed.name}`,
 			async (query) => {
-				const response = await client.health.service(followed.name, query);
+				const response = await client.health.service(followed.name, { ...query, starting: true });
 				return { ...response, value: response };
 			},
 		);

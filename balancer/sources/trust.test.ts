@@ -111,14 +111,16 @@ test("Docker does not vouch for another machine's instance that has the same ID"
 });
 
 test.each([
-	["", "State of the container"],
-	["HTTP check", "HTTP check"],
-])("Docker's port and status replace the catalog's, and the failing check is named: %j", (Failing, expected) => {
+	[false, "State of the container"],
+	[true, ""],
+])("Docker's port and status replace the catalog's, and a start (%s) is no failure", (isStarting, expected) => {
 	const local = {
 		node: "m1",
-		services: new Map([[running.id, { ...running, port: 81, status: "critical" as const }]]),
+		services: new Map([
+			[running.id, { ...running, port: 81, status: "critical" as const, ...(isStarting && { isStarting }) }],
+		]),
 	};
-	const instance = applyAddressTrust({ ...container, Failing }, { local, mayBeStale: false });
+	const instance = applyAddressTrust(container, { local, mayBeStale: false });
 
 	expect(instance).toMatchObject({ Port: 81, Status: "critical", Failing: expected });
 });

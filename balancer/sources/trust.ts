@@ -57,7 +57,7 @@ function checkAgainstDocker(instance: RouteInstance, running: ContainerService |
 	if (isHealthy || instance.Status === "critical") return updated;
 
 	// Docker reports a problem that the catalog does not show yet.
-	return { ...updated, Status: running.status, Failing: instance.Failing || "State of the container" };
+	return { ...updated, Status: running.status, Failing: running.isStarting ? "" : "State of the container" };
 }
 
 function markUnconfirmed(instance: RouteInstance): RouteInstance {

@@ -9,8 +9,7 @@ import {
 	unconfirmedPrefix,
 } from "../../protocol/catalog/container-instances.ts";
 import { parseWeight } from "../../protocol/catalog/service-meta.ts";
-import { worstStatus } from "../../template/dependencies/index.ts";
-import type { RouteInstance } from "../routes/instance.ts";
+import { type RouteInstance, summarizeChecks } from "../routes/instance.ts";
 import type { FollowContext } from "./following.ts";
 import type { LocalView } from "./local-containers.ts";
 
@@ -136,8 +135,7 @@ function containerToInstance(service: ContainerService, Node: string, checks: Ch
 
 	return {
 		...{ Node, ID, Name, Address, Port, Meta, Tags },
-		Status: isUnchecked ? "critical" : worstStatus(checks),
-		Failing: isUnchecked ? "First check" : (checks.find(({ Status }) => Status !== "passing")?.Name ?? ""),
+		...(isUnchecked ? { Status: "critical", Failing: "" } : summarizeChecks(checks)),
 		Weights: { Passing: weight, Warning: weight },
 		// The container is not in the catalog yet, so it counts as the one that was registered last.
 		CreateIndex: Number.MAX_SAFE_INTEGER,

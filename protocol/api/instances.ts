@@ -1,6 +1,6 @@
 import type { ServiceEntry } from "./catalog.ts";
 
-/** An element of `/v1/disco/instances`: the response of `/v1/health/service/NAME` for one of the services. */
+/** An element of `/v1/disco/instances`: the response of `/v1/health/service/NAME?starting` for one of the services. */
 export interface ServiceInstances {
 	readonly Service: string;
 	/** The `X-Consul-Index` of that response, for a blocking query that waits for the next change. */

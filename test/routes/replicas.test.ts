@@ -99,3 +99,20 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		expect((await crowd.stop()).failures).toEqual({});
 	});
 });
+
+describe("disco routes", () => {
+	const site = useSite();
+
+	test("calls an instance starting until its check fails, even without output", async () => {
+		const { agent } = site.agent.client;
+		const { Address, Port } = site.shop;
+		const problems = async () => (await site.routes("http://new.test")).stdout;
+
+		const Check = { CheckID: "ready", Name: "ready", TTL: "1h" };
+		await agent.registerService({ Name: "new", Address, Port, Meta: { route: "http://new.test" }, Check });
+		await expect.poll(problems, { timeout: 30_000 }).toContain("it is starting");
+
+		await agent.updateCheck("ready", { status: "critical", output: "" });
+		await expect.poll(problems, { timeout: 30_000 }).toContain('its check "ready" is failing');
+	});
+});

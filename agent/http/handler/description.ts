@@ -95,6 +95,7 @@ export const parameters = {
 	servicename: ["string", "return only tokens with this service identity"],
 	since: ["string", "return only changes after this time, or within this duration, such as 1h"],
 	stale: ["flag", "allow a response from any server"],
+	starting: ["flag", "set Starting in each check that has no result yet"],
 	stream: ["flag", "send an event whenever the result changes (Server-Sent Events); use Last-Event-ID to resume"],
 	tag: ["string", "tag of the service; can be repeated"],
 	timeout: ["string", "maximum time to wait for responses, such as 5s"],

@@ -1,7 +1,7 @@
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
 import { reasonOfCheck } from "../../../protocol/api/index.ts";
 import { type CheckRecord, type InstanceRecord, isStarting, type ServiceRecord } from "../../endpoints/index.ts";
-import { checkJson, type RecordJson, type Struct, serviceJson } from "../../structs/index.ts";
+import { checkJson, healthEntryJson, type RecordJson, type Struct, serviceJson } from "../../structs/index.ts";
 
 /**
  * Returns a service as it appears in transactions and in the results of prepared queries. Unlike elsewhere, `Tags` is
@@ -26,6 +26,17 @@ export function briefCheckJson(check: CheckRecord): Struct {
 	// Notes would look like the result that a starting check does not have yet.
 	if (isStarting(check)) return { ...rest, Output: reasonOfCheck(check.output, "", ""), Starting: true };
 	return { ...rest, Output: reasonOfCheck(check.output, check.notes, "") };
+}
+
+/** Encodes an instance for `?starting`, which marks the checks without a result. */
+export function encodeEntryWithStarting(entry: InstanceRecord, pretty: boolean): string {
+	if (!pretty && !entry.checks.some(isStarting)) return healthEntryJson.text(entry);
+
+	const Checks = entry.checks.map((check) => ({
+		...checkJson.shape(check),
+		...(isStarting(check) && { Starting: true }),
+	}));
+	return encodeJson({ ...healthEntryJson.shape(entry), Checks }, pretty, 1);
 }
 
 /**

@@ -1,13 +1,13 @@
 import { createSlicePause } from "../../../lib/async/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import type { InstanceRecord, Result } from "../../endpoints/index.ts";
-import { healthEntryJson } from "../../structs/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { parsePassingParam } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, jsonList, plainText, type Reply } from "../handler/reply.ts";
 import { filteredByAclsHeader, indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
+import { encodeEntryWithStarting } from "../handler/shapes.ts";
 import { requireFamily } from "./families.ts";
 
 /** Maximum number of services in one request. */
@@ -141,7 +141,7 @@ const encodedInstances = new WeakMap<readonly InstanceRecord[], string>();
 function encodeInstances(instances: readonly InstanceRecord[]): string {
 	let text = encodedInstances.get(instances);
 	if (text === undefined) {
-		text = instances.map(healthEntryJson.text).join();
+		text = instances.map((each) => encodeEntryWithStarting(each, /* pretty */ false)).join();
 		encodedInstances.set(instances, text);
 	}
 	return text;

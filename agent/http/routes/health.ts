@@ -9,7 +9,14 @@ import { readOptions } from "../handler/read-options.ts";
 import { jsonList, type Reply } from "../handler/reply.ts";
 import { catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { briefCheckJson, checkKey, elementEncoder, instanceKey, recordEncoder } from "../handler/shapes.ts";
+import {
+	briefCheckJson,
+	checkKey,
+	elementEncoder,
+	encodeEntryWithStarting,
+	instanceKey,
+	recordEncoder,
+} from "../handler/shapes.ts";
 import { sharedIfUnfiltered } from "./catalog.ts";
 
 type HealthReadOptions = ReturnType<typeof readOptions> & ReturnType<typeof parseNodeMetaParams>;
@@ -58,7 +65,7 @@ export const healthRoutes: readonly Route[] = [
 			GET: {
 				summary: "List the instances of a service with nodes and checks",
 				item: "service",
-				query: ["catalog", "tag", "passing", "brief"],
+				query: ["catalog", "tag", "passing", "brief", "starting"],
 			},
 		},
 		isCacheable: true,
@@ -120,13 +127,19 @@ async function listInstances(request: ApiRequest, context: Context): Promise<Rep
 
 	const sorted = await sortNearestFirst(request, context, result.value, ({ node }) => node.node);
 	const visible = await applyFilter(filter, sorted, healthEntryJson.view);
-	const isBrief = request.query.has("brief");
-	return jsonList(visible, isBrief ? encodeBriefEntry : encodeEntry, {
+	const { view, encode } = chooseEntryFormat(request);
+	return jsonList(visible, encode, {
 		headers,
 		getKey: instanceKey,
 		isSelection: visible !== result.value,
-		...sharedIfUnfiltered(visible, result, isBrief ? "brief-health-service" : "health-service"),
+		...sharedIfUnfiltered(visible, result, view),
 	});
+}
+
+function chooseEntryFormat({ query }: ApiRequest) {
+	if (query.has("brief")) return { view: "brief-health-service", encode: encodeBriefEntry };
+	if (query.has("starting")) return { view: "starting-health-service", encode: encodeEntryWithStarting };
+	return { view: "health-service", encode: encodeEntry };
 }
 
 /**
