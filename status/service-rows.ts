@@ -2,12 +2,13 @@ import { oneLine } from "../lib/text/index.ts";
 import { shellWord } from "../lib/text/shell.ts";
 import type { BriefServiceSummary, LostServer } from "../protocol/api/index.ts";
 import { hideSecrets } from "./hide-secrets.ts";
+import type { Fault } from "./service-faults.ts";
 
 /**
  * The states of services as they are displayed, from worst to best.
  *
- * - `DOWN`: checks are failing, and no instance receives traffic.
- * - `degraded`: some instances are failing or lost, but others receive traffic.
+ * - `DOWN`: no instance receives traffic because checks are failing, or its instances leave all its routes down.
+ * - `degraded`: some instances are failing, ejected, crashed or lost, but others receive traffic.
  * - `starting`: nothing is failing, but some instances await the first result of a check.
  * - `maint`: nothing is failing, but some instances are in maintenance.
  */
@@ -26,6 +27,8 @@ export interface ServiceRow {
 	readonly changedMs: number;
 	/** Why the service is not healthy; empty if there is no reason to show. */
 	readonly cause: string;
+	/** Set if the state and its cause come from a fault that the checks do not show. */
+	readonly fault?: Fault["kind"];
 	/** Whether the service's only problem is that some of its instances were on a lost server. */
 	readonly isOnlyReduced: boolean;
 }
@@ -58,9 +61,16 @@ export function isUserService({ Name }: { readonly Name: string }): boolean {
 export function buildServiceRows(
 	services: readonly ServiceCounts[],
 	lost: readonly LostServer[],
+	faults?: ReadonlyMap<string, readonly Fault[]>,
 ): readonly ServiceRow[] {
-	const rows = new Map(services.map((each) => [each.Name, buildRow(each)]));
-	for (const name of new Set(lost.flatMap(({ Services }) => Services))) {
+	const lostNames = new Set(lost.flatMap(({ Services }) => Services));
+	const rows = new Map(
+		services.map((each) => {
+			const circumstances = { faults: faults?.get(each.Name), hasLostInstances: lostNames.has(each.Name) };
+			return [each.Name, buildRow(each, circumstances)];
+		}),
+	);
+	for (const name of lostNames) {
 		const servers = lost.filter(({ Services }) => Services.includes(name));
 		rows.set(name, buildRowAfterLoss(name, rows.get(name), servers));
 	}
@@ -78,33 +88,73 @@ export function formatServingCount({
 	return instanceCount === 0 ? "0" : `${servingCount}/${instanceCount}`;
 }
 
-/** Derives a service's state from the health of its instances. */
-export function classifyService(summary: ServiceCounts): ServiceRow["state"] {
-	const { InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance } = summary;
-	if (InstancesCritical + InstancesWarning === 0) return InstancesMaintenance > 0 ? "maint" : "healthy";
-	if (InstancesCritical + InstancesWarning === summary.InstancesStarting) return "starting";
-	return InstanceCount === InstancesCritical + InstancesMaintenance ? "DOWN" : "degraded";
+type InstanceCounts = Omit<ServiceCounts, "Name" | "Tags" | "Reason">;
+
+/** What is known about a service apart from the checks of its registered instances. */
+export interface Circumstances {
+	readonly faults?: readonly Fault[] | undefined;
+	readonly hasLostInstances?: boolean;
 }
 
-function buildRow(summary: ServiceCounts): ServiceRow {
+/** Returns a service's state for `disco status`, `disco services` and the web UI. */
+export function classifyService(
+	counts: InstanceCounts,
+	{ faults: allFaults, hasLostInstances = false }: Circumstances = {},
+): ServiceRow["state"] {
+	const { InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance, InstancesStarting = 0 } = counts;
+	const faults = withoutExplained(counts, allFaults);
+	if (faults.some(({ isTotal }) => isTotal)) return "DOWN";
+
+	// A container that keeps crashing starts forever, so it counts as down.
+	const startingCount = faults.some(({ kind }) => kind === "crash-loop") ? 0 : InstancesStarting;
+	if (InstancesCritical + InstancesWarning > startingCount || hasLostInstances)
+		return InstanceCount === InstancesCritical + InstancesMaintenance ? "DOWN" : "degraded";
+
+	if (faults.length > 0) return "degraded";
+	if (startingCount > 0) return "starting";
+	return InstancesMaintenance > 0 ? "maint" : "healthy";
+}
+
+/** Returns the fault that makes a service's state worse than its checks do, if one does. */
+export function findDecisiveFault(
+	counts: InstanceCounts,
+	{ faults = [], hasLostInstances = false }: Circumstances,
+): Fault | undefined {
+	const ofChecks = classifyService(counts, { hasLostInstances });
+	return classifyService(counts, { faults, hasLostInstances }) === ofChecks
+		? undefined
+		: withoutExplained(counts, faults)[0];
+}
+
+/** Leaves out the routes that lack an instance if no instance passes its checks, because the checks then say why. */
+function withoutExplained(counts: InstanceCounts, faults: readonly Fault[] = []): readonly Fault[] {
+	const isServing = counts.InstanceCount > counts.InstancesCritical + counts.InstancesMaintenance;
+	return isServing ? faults : faults.filter(({ kind }) => kind !== "route-unserved");
+}
+
+function buildRow(summary: ServiceCounts, circumstances: Circumstances): ServiceRow {
 	const { Name, InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance, Reason, ChangedAt } = summary;
-	const servingCount = InstanceCount - InstancesCritical - InstancesMaintenance;
+	const ejectedCount = circumstances.faults?.filter(({ kind }) => kind === "ejected").length ?? 0;
+	const servingCount = Math.max(0, InstanceCount - InstancesCritical - InstancesMaintenance - ejectedCount);
 
 	const isFailing = InstancesCritical + InstancesWarning > 0;
 	const hasOnlyWarnings = isFailing && InstancesCritical === 0;
 	const warningCount = `${InstancesWarning} ${InstancesWarning === 1 ? "warning" : "warnings"}`;
 	const prefix = hasOnlyWarnings ? `${warningCount}: ` : "";
 
-	const state = classifyService(summary);
+	const ofChecks = classifyService(summary);
+	const checkCause = ofChecks === "starting" ? "a check has no result yet" : `${prefix}${extractCause(Reason)}`;
+	const fault = findDecisiveFault(summary, circumstances);
 	return {
 		name: Name,
-		state,
+		state: classifyService(summary, circumstances),
 		servingCount,
 		instanceCount: InstanceCount,
 		tags: summary.Tags ?? [],
 		changedMs: Date.parse(ChangedAt ?? ""),
-		cause: state === "starting" ? "a check has no result yet" : `${prefix}${extractCause(Reason)}`,
-		isOnlyReduced: false,
+		cause: fault?.reason ?? checkCause,
+		...(fault && { fault: fault.kind }),
+		isOnlyReduced: circumstances.hasLostInstances === true && ofChecks === "healthy",
 	};
 }
 
@@ -127,9 +177,7 @@ function buildRowAfterLoss(name: string, row: ServiceRow | undefined, servers: r
 
 	return {
 		...row,
-		state: row.servingCount === 0 ? "DOWN" : "degraded",
 		cause: `${row.cause}${row.cause === "" ? "" : "; "}some ${loss}`,
-		isOnlyReduced: row.state === "healthy",
 	};
 }
 

@@ -38,7 +38,16 @@ const route = (change: Partial<MergedRoute> = {}) => ({
 	...routed,
 	...balancer(),
 	routes: [
-		{ Address: "shop.test", Service: "Shop", State: "ok", Ready: 1, Total: 1, Problems: [], ...change } as MergedRoute,
+		{
+			Address: "shop.test",
+			Service: "Shop",
+			State: "ok",
+			Ready: 1,
+			Total: 1,
+			Problems: [],
+			Instances: [],
+			...change,
+		} as MergedRoute,
 	],
 });
 const nextTo = (State: MergedRoute["State"], Cause: "reserved" | "taken") => ({

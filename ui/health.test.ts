@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { countStates, describeCounts, type State, stateOfCounts } from "./health.ts";
+import { countStates, describeService, type State } from "./health.ts";
 
 describe("a service", () => {
 	const states = (critical: number, passing: number, others: readonly State[] = []) =>
@@ -16,7 +16,7 @@ describe("a service", () => {
 		[states(0, 8, ["none"]), "passing", "9 of 9 healthy"],
 		[states(0, 0, ["none"]), "none", "1 without checks"],
 	])("%j is %s: %s", (counts, state, text) => {
-		expect(stateOfCounts(counts)).toBe(state);
-		expect(describeCounts(counts)).toBe(text);
+		const faults = counts.ejected ? [{ service: "api", kind: "ejected", reason: "" } as const] : [];
+		expect(describeService(counts, { faults })).toEqual({ state, health: text });
 	});
 });

@@ -1,5 +1,6 @@
 import { severity as apiSeverity, type HealthCounts } from "../protocol/api/index.ts";
 import { type CheckFacts, type InstanceState, stateOfChecks } from "../protocol/api/instance-state.ts";
+import { type Circumstances, classifyService, findDecisiveFault } from "../status/service-rows.ts";
 
 /** The state of a check, an instance, a node, a service or a route. Only instances are `ejected`. */
 export type State = InstanceState;
@@ -25,32 +26,44 @@ export function countStates(states: readonly State[]): Counts {
 	return counts;
 }
 
+const serviceStates = { DOWN: "critical", degraded: "warning", starting: "starting", maint: "maintenance" } as const;
+
+export const faultLabels = {
+	"route-down": "Route down",
+	"route-unserved": "Route down",
+	"route-degraded": "Route degraded",
+	"crash-loop": "Crash loop",
+	"container-crashed": "Container crashed",
+} as const;
+
 /**
- * Returns the state of a service from the number of its instances in each state. As in `disco status`, the service is
- * critical only if no instance can receive traffic. `hasLostInstances` means that some instances ran on a server that
- * has stopped responding.
+ * Returns a service's state and a few words about it, from the number of its instances in each state. If a fault makes
+ * the state worse than the checks do, the result has its reason too.
  */
-export function stateOfCounts(
-	{ critical, warning, passing, maintenance, none, starting = 0, ejected = 0 }: Counts,
-	hasLostInstances = false,
-): State {
-	if (critical > 0 && warning + passing + none + ejected === 0) return "critical";
-	if (critical + warning + ejected > 0 || hasLostInstances) return "warning";
-	if (starting > 0) return "starting";
-	if (maintenance > 0) return "maintenance";
-	return passing > 0 ? "passing" : "none";
+export function describeService(
+	counts: Counts,
+	circumstances: Circumstances = {},
+): { readonly state: State; readonly health: string; readonly reason?: string } {
+	const { critical, warning, passing, maintenance, none, starting = 0, ejected = 0 } = counts;
+	const summary = {
+		InstanceCount: critical + warning + passing + maintenance + none + starting + ejected,
+		InstancesCritical: critical + starting,
+		InstancesStarting: starting,
+		InstancesWarning: warning,
+		InstancesMaintenance: maintenance,
+	};
+
+	const shared = classifyService(summary, circumstances);
+	const healthy = passing > 0 ? "passing" : "none";
+	const state = shared === "healthy" ? healthy : serviceStates[shared];
+
+	const fault = findDecisiveFault(summary, circumstances);
+	if (fault === undefined || fault.kind === "ejected") return { state, health: describeCounts(counts) };
+	return { state, health: faultLabels[fault.kind], reason: fault.reason };
 }
 
 /** Describes the health of a service: `10 of 12 healthy`, `1 of 3 warning`. */
-export function describeCounts({
-	critical,
-	warning,
-	passing,
-	maintenance,
-	none,
-	starting = 0,
-	ejected = 0,
-}: Counts): string {
+function describeCounts({ critical, warning, passing, maintenance, none, starting = 0, ejected = 0 }: Counts): string {
 	const total = critical + warning + passing + maintenance + none + starting + ejected;
 	if (none === total) return `${total} without checks`;
 	if (starting === total) return `${total} starting`;

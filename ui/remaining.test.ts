@@ -30,3 +30,11 @@ it.each([
 it("does not call an instance the last one if it is down already", () => {
 	expect(withoutFirst([instance("a", "critical")], [])).toMatchObject({ left: 0, isLast: false });
 });
+
+it("names a route that loses its last instance, although the service keeps one", () => {
+	const own = route({ ID: "a", State: "ready" }, { Address: "shop.test", Options: ["sticky (from set a)"] });
+	expect(withoutFirst([instance("a"), instance("b")], [own, route({ State: "ready" })])).toMatchObject({
+		...{ left: 1, lostRoutes: ["shop.test"] },
+		...{ isLast: true, isSticky: true },
+	});
+});

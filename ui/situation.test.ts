@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { BriefServiceSummary, MergedRoute } from "../protocol/api/index.ts";
-import { buildRouteStates, buildServiceStates, stateInTotals } from "./situation.ts";
+import { buildRouteStates, buildServiceStates } from "./situation.ts";
 
 const summary = (Name: string, InstancesPassing: number, InstancesCritical = 0) =>
 	({
@@ -22,9 +22,10 @@ it("keeps the services of a lost server, and leaves out the servers' own", () =>
 	]);
 });
 
-it("counts a service as in maintenance only if all its instances are", () => {
-	const summaries = [1, 0].map((up) => ({ ...summary(`s${up}`, up), InstancesMaintenance: 1, InstanceCount: up + 1 }));
-	expect(buildServiceStates(summaries, []).map(stateInTotals)).toEqual(["passing", "maintenance"]);
+it("says that a route is down for maintenance, and not only the maintenance's reason", () => {
+	const paused = buildServiceStates([{ ...summary("pay", 0), InstancesMaintenance: 1, Reason: "disk" }], []);
+	const route = { Service: "pay", State: "down", Cause: "no-instance", Problems: ["all are in maintenance"] };
+	expect(buildRouteStates([route as never], paused)).toMatchObject([{ reason: "all are in maintenance: disk" }]);
 });
 
 it("takes the reason of a route from its service only if the balancer blames a check", () => {

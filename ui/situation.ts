@@ -5,9 +5,9 @@ import type {
 	Problem,
 	TimelineEntry,
 } from "../protocol/api/index.ts";
-import type { Ejection } from "../protocol/api/instance-state.ts";
 import { unknownCodes } from "../protocol/api/problems.ts";
-import { type Counts, describeCounts, type State, stateOfCounts } from "./health.ts";
+import type { Fault } from "../status/service-faults.ts";
+import { type Counts, describeService, type State } from "./health.ts";
 
 // Derives the states of servers, services and routes from the agent's responses. All pages use these states, so that
 // the navigation and the lists agree. The overall status is not derived here, because the agent computes it.
@@ -91,28 +91,30 @@ const startingReason = "Starting: a check has no result yet";
 export function buildServiceStates(
 	summaries: readonly BriefServiceSummary[],
 	lost: readonly LostServerInfo[],
-	ejections: readonly Ejection[] = [],
+	faultsByService: ReadonlyMap<string, readonly Fault[]> = new Map(),
 ): readonly ServiceState[] {
-	const ejectionsByService = Map.groupBy(ejections, ({ Service }) => Service);
 	const lostServerByService = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
 
 	const present = summaries.map((summary): ServiceState => {
 		const { Name: name, ChangedAt: changed } = summary;
-		const ejected = ejectionsByService.get(name) ?? [];
+		const faults = faultsByService.get(name);
+		const ejected = faults?.filter(({ kind }) => kind === "ejected") ?? [];
 		const counts = toHealthCounts(summary, ejected.length);
 		const isOnlyStarting = counts.starting !== 0 && counts.critical + counts.warning === 0;
 		const checkReason = isOnlyStarting ? startingReason : summary.Reason;
-		const reason = counts.critical === 0 ? (ejected[0]?.Problem ?? checkReason) : checkReason;
+		const reason = counts.critical === 0 ? (ejected[0]?.reason ?? checkReason) : checkReason;
 		const server = lostServerByService.get(name);
 		// The services that are still in the map after this loop have no instances left.
 		lostServerByService.delete(name);
 
+		const shown = describeService(counts, { faults, hasLostInstances: server !== undefined });
+		const isOnlyReduced = server !== undefined && reason === "" && shown.reason === undefined;
 		return {
 			name,
 			summary,
-			state: stateOfCounts(counts, server !== undefined),
-			health: server !== undefined && reason === "" ? `Only ${summary.InstanceCount} left` : describeCounts(counts),
-			reason: reason || (server === undefined ? "" : `Instances lost with ${server.name}`),
+			state: shown.state,
+			health: isOnlyReduced ? `Only ${summary.InstanceCount} left` : shown.health,
+			reason: isOnlyReduced ? `Instances lost with ${server.name}` : (shown.reason ?? reason),
 			changedAt: changed === undefined ? undefined : Date.parse(changed),
 		};
 	});
@@ -193,7 +195,7 @@ export function buildRouteStates(
 			route,
 			name: route.Address || "No address",
 			state: isStarting ? "starting" : routeStates[route.State],
-			reason: service?.reason ?? problem,
+			reason: service?.state === "maintenance" ? `${problem}: ${service.reason}` : (service?.reason ?? problem),
 			followsService: service !== undefined,
 		};
 	});
@@ -205,11 +207,6 @@ export function stateOfProblem({ Code, Severity }: Problem): State {
 	if (Code === "maintenance" || Code === "service-maintenance") return "maintenance";
 	if (Code === "service-starting") return "starting";
 	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
-}
-
-/** Returns a service's state for the totals. It is in maintenance only if all its instances are. */
-export function stateInTotals({ state, summary }: ServiceState): State {
-	return state === "maintenance" && summary?.InstancesMaintenance !== summary?.InstanceCount ? "passing" : state;
 }
 
 export function countInState(rows: readonly { readonly state: State }[], targetState: State): number {

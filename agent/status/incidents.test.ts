@@ -3,6 +3,7 @@ import type { ClusterStatus, RouteReport, Tool } from "../../protocol/api/index.
 import {
 	type Incident,
 	incidentKey,
+	incidentNote,
 	incidentsMax,
 	orderingText,
 	parseIncident,
@@ -74,8 +75,9 @@ function leader() {
 }
 
 function brief(note: string): string {
-	const { State, Since = "", HasBreaks, End, Text } = parseIncidentNote(note) ?? {};
-	return `${State} ${secondsOf(Since)}${HasBreaks ? " with breaks" : ""}${End ? ` ${End.Kind} ${secondsOf(End.Time)}` : ""}: ${Text}`;
+	const { State, Since = "", HasBreaks, ChangedAt, End, Text } = parseIncidentNote(note) ?? {};
+	const changed = ChangedAt ? ` changed ${secondsOf(ChangedAt)}` : "";
+	return `${State} ${secondsOf(Since)}${HasBreaks ? " with breaks" : ""}${changed}${End ? ` ${End.Kind} ${secondsOf(End.Time)}` : ""}: ${Text}`;
 }
 
 describe("the record of incidents", () => {
@@ -106,6 +108,30 @@ describe("the record of incidents", () => {
 		expect(problems()).toEqual(["route-degraded 0: shop-2@m1: ejected"]);
 
 		expect(run(30, [balancer("m1", failing)])).toEqual(["down 90: GET / returns 500"]);
+	});
+
+	it("dates a new cause from its own start, even if its record is delayed", () => {
+		const { run } = leader();
+		run(20, [balancer("m1", failing)]);
+		expect(run(5, [balancer("m1", vacant)])).toEqual(["down 0 changed 20: no instance"]);
+		expect(run(5, [balancer("m1", failing)])).toEqual([]);
+		expect(run(30, [balancer("m1", failing)])).toEqual(["down 0 changed 25: GET / returns 500"]);
+		expect(run(30, [balancer("m1", ok)])).toEqual(["down 0 changed 25 ended 60: GET / returns 500"]);
+	});
+
+	it("records the return of one of two ejected instances", () => {
+		const { run, recorded } = leader();
+		const other = { ...replica, ID: "m1:shop-3:80", Ejected: true } as const;
+		run(20, [balancer("m1", { ...ejected, Instances: [...ejected.Instances, other] })]);
+		expect(run(20, [balancer("m1", ejected)])).toEqual(["degraded 0 changed 20: shop-2@m1: ejected"]);
+		expect([...recorded.values()]).toMatchObject([{ Service: "shop", Ejected: ["shop-2@m1"] }]);
+	});
+
+	it("keeps any name in its notes", () => {
+		const names = { Service: "a b", Ejected: ["x: y, z@n", "%20%@n"] };
+		const End = { Kind: "ended", Time: at(9) } as const;
+		const event = { State: "degraded", Since: at(0), ChangedAt: at(5), ...names, End, Text: "a: b, c" } as const;
+		expect(parseIncidentNote(incidentNote(event))).toEqual(event);
 	});
 
 	it("does not count the time of an ejection as part of the outage that follows", () => {
@@ -250,6 +276,11 @@ describe("in a cluster", () => {
 	it("a failure with different figures is not said to be at one machine only", () => {
 		const [route] = mergeRoutes([balancer("m1", down), balancer("m2", { ...down, Problems: ["9 of 9 fail"] })]);
 		expect(route).toMatchObject({ State: "down", Problems: ["GET / returns 500 (at m1)", "9 of 9 fail (at m2)"] });
+	});
+
+	it("an outage with different causes is not said to be at one machine only", () => {
+		const [route] = mergeRoutes([balancer("m1", down), balancer("m2", vacant)]);
+		expect(route?.Problems.toSorted()).toEqual(["GET / returns 500 (at m1)", "no instance (at m2)"]);
 	});
 
 	it("an expired certificate that its balancer has not noticed yet is a failure", () => {

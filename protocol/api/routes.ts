@@ -94,6 +94,11 @@ export const routeCauses = [
 
 export type RouteCause = (typeof routeCauses)[number];
 
+/** Returns whether the instances accept connections, but requests or probes fail. */
+export function isFailingTraffic(cause: RouteCause | undefined): boolean {
+	return cause === "requests-failing" || cause === "probes-failing";
+}
+
 /** An instance of a route, as a balancer reports it. */
 export interface RouteInstanceReport {
 	readonly ID: string;

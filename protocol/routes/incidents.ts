@@ -4,7 +4,7 @@
  * page.
  */
 
-import { type RouteCause, type RouteReport, routeCauses } from "../api/routes.ts";
+import { isFailingTraffic, type RouteCause, type RouteReport, routeCauses } from "../api/routes.ts";
 
 export const incidentPrefix = "disco/routes/state/incidents/";
 
@@ -24,9 +24,13 @@ export interface Incident {
 	readonly State: "down" | "degraded";
 	readonly Since: string;
 	readonly Cause: RouteCause | undefined;
+	/** Set if the cause or the ejected instances have changed since the incident began: when that last happened. */
+	readonly ChangedAt?: string;
 	readonly Text: string;
 	/** The names of the ejected instances. */
 	readonly Ejected: readonly string[];
+	/** The service of the ejected instances. */
+	readonly Service?: string;
 	/** The balancer processes that have reported the incident. */
 	readonly Reporters: readonly { readonly Node: string; readonly StartedAt: string }[];
 	/** Set if the route has worked at times since the incident began. */
@@ -36,7 +40,9 @@ export interface Incident {
 }
 
 /** The content of the note that is attached to a write of an incident key. */
-export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text" | "HasBreaks"> {
+export interface IncidentEvent
+	extends Pick<Incident, "State" | "Since" | "Text" | "HasBreaks" | "ChangedAt" | "Service"> {
+	readonly Ejected?: readonly string[];
 	/**
 	 * Set once the incident is over. `ended` means that the route has recovered, and `removed` that it no longer exists.
 	 */
@@ -48,11 +54,6 @@ export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text"
  */
 export function isDetectedFromTraffic(cause: RouteCause | undefined): boolean {
 	return isFailingTraffic(cause) || cause === "ejected" || cause === "login-service";
-}
-
-/** Returns whether the instances accept connections, but requests or probes fail. */
-export function isFailingTraffic(cause: RouteCause | undefined): boolean {
-	return cause === "requests-failing" || cause === "probes-failing";
 }
 
 /** Returns whether a route is merely waiting for its first certificate, and has not been waiting unusually long. */
@@ -77,25 +78,44 @@ export function parseIncidentKey(key: string): Pick<RouteReport, "Address" | "Pr
 	return { Address, ...(Project !== undefined && { Project }) };
 }
 
-/** Formats a note that is also human-readable in the API: `down since TIME, with breaks, ended at TIME: TEXT`. */
-export function incidentNote({ State, Since, HasBreaks, End, Text }: IncidentEvent): string {
-	const breaks = HasBreaks ? ", with breaks" : "";
-	return `${State} since ${Since}${breaks}${End === undefined ? "" : `, ${End.Kind} at ${End.Time}`}: ${Text}`;
+/**
+ * Formats a note that is also human-readable in the API:
+ * `down since TIME, with breaks, changed at TIME, ejected SERVICE INSTANCE..., ended at TIME: TEXT`.
+ */
+export function incidentNote(event: IncidentEvent): string {
+	const { State, Since, HasBreaks, ChangedAt, Service, Ejected = [], End, Text } = event;
+	const parts = [
+		`${State} since ${Since}`,
+		HasBreaks && "with breaks",
+		ChangedAt && `changed at ${ChangedAt}`,
+		Service && `ejected ${[Service, ...Ejected].map(escapeName).join(" ")}`,
+		End && `${End.Kind} at ${End.Time}`,
+	];
+	return `${parts.filter(Boolean).join(", ")}: ${Text}`;
 }
+
+/** Escapes the characters that separate the parts of a note. */
+const escapeName = (name: string) => name.replaceAll(/[% ,:]/g, encodeURIComponent);
+const unescapeName = (name: string) => name.replaceAll(/%(?:25|20|2C|3A)/g, decodeURIComponent);
+
+const notePattern =
+	/^(down|degraded) since (\S+Z)(, with breaks)?(?:, changed at (\S+Z))?(?:, ejected ([^,:]+))?(?:, (ended|removed) at (\S+Z))?: (.*)$/s;
 
 /**
  * Parses a note from `incidentNote`. Returns undefined if it has another format, because then another program wrote it.
  */
 export function parseIncidentNote(note: string): IncidentEvent | undefined {
-	const [, state, Since, breaks, kind, Time, Text = ""] =
-		/^(down|degraded) since (\S+Z)(, with breaks)?(?:, (ended|removed) at (\S+Z))?: (.*)$/s.exec(note) ?? [];
+	const [, state, Since, breaks, ChangedAt, names, kind, Time, Text = ""] = notePattern.exec(note) ?? [];
 	if (!isTime(Since)) return undefined;
 
+	const [Service, ...Ejected] = names?.split(" ").map(unescapeName) ?? [];
 	const event = {
 		State: state === "down" ? "down" : "degraded",
 		Since,
 		Text,
 		...(breaks ? { HasBreaks: true as const } : {}),
+		...(isTime(ChangedAt) && { ChangedAt }),
+		...(Service !== undefined && { Service, Ejected }),
 	} as const;
 	if (kind === undefined) return event;
 	return isTime(Time) ? { ...event, End: { Kind: kind === "ended" ? "ended" : "removed", Time } } : undefined;
@@ -113,7 +133,7 @@ export function parseIncident(text: string): Incident | undefined {
 		return undefined;
 	}
 
-	const { State, Since, Cause, Text, Ejected, Reporters, HasBreaks, EndedAt } = fields;
+	const { State, Since, Cause, ChangedAt, Text, Ejected, Service, Reporters, HasBreaks, EndedAt } = fields;
 	if ((State !== "down" && State !== "degraded") || !isTime(Since) || typeof Text !== "string") return undefined;
 	if (!Array.isArray(Ejected) || !Array.isArray(Reporters)) return undefined;
 
@@ -125,6 +145,8 @@ export function parseIncident(text: string): Incident | undefined {
 		Ejected: Ejected.filter((name) => typeof name === "string"),
 		Reporters: Reporters.filter((each) => typeof each?.Node === "string" && typeof each.StartedAt === "string"),
 		...(HasBreaks === true && { HasBreaks }),
+		...(isTime(ChangedAt) && { ChangedAt }),
+		...(typeof Service === "string" && { Service }),
 		...(isTime(EndedAt) && { EndedAt }),
 	};
 }

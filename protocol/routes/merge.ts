@@ -1,6 +1,7 @@
 import type { MergedRoute, RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
+import { isFailingTraffic } from "../api/routes.ts";
 import { withFailingClients } from "./failing-clients.ts";
-import { isDetectedFromTraffic, isFailingTraffic } from "./incidents.ts";
+import { isDetectedFromTraffic } from "./incidents.ts";
 
 export type { MergedRoute };
 
@@ -91,17 +92,18 @@ function mergeProblems(
 	isPartlyDown: boolean,
 ): readonly string[] {
 	// Balancers with the same cause may report it with different figures. Their texts then differ although all of them
-	// are affected, so it would be wrong to say "only at".
+	// are affected, so it would be wrong to say "only at". The same applies if the route is down at all of them.
 	const worst = worstFirst[0] as RouteReport;
-	const haveSameCause = worstFirst.every(
-		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isDetectedFromTraffic(Cause),
+	const areAllAffected = worstFirst.every(
+		({ State, Cause }) =>
+			State === worst.State && (State === "down" || (Cause === worst.Cause && isDetectedFromTraffic(Cause))),
 	);
 
 	const distinctProblems = new Set(worstFirst.flatMap(({ Problems }) => Problems));
 	return [...distinctProblems].map((problem) => {
 		const reporters = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
 		if (reporters.length === reports.size) return problem;
-		if (haveSameCause) return `${problem} (at ${joinHosts(reporters)})`;
+		if (areAllAffected) return `${problem} (at ${joinHosts(reporters)})`;
 
 		// A problem that is detected from requests may also exist on the other balancers, if they have had no visitors.
 		const mayBeEverywhere = !isPartlyDown && reporters.every((tool) => isDetectedFromTraffic(reports.get(tool)?.Cause));

@@ -152,7 +152,15 @@ it.each<[string, Partial<Facts & LocalFacts>]>([
 		"ROUTE_PROBLEM",
 		{
 			routes: [
-				{ State: "degraded", Ready: 1, Total: 1, Address: "a", Service: "a", Problems: ["no certificate"] },
+				{
+					State: "degraded",
+					Ready: 1,
+					Total: 1,
+					Address: "a",
+					Service: "a",
+					Problems: ["no certificate"],
+					Instances: [],
+				},
 			] as never,
 		},
 	],

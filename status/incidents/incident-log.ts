@@ -61,6 +61,8 @@ interface RouteHistory {
 	differsSinceMs?: number | undefined;
 	/** When the route was last seen degraded. An outage began later, even if its instances were already failing. */
 	degradedMs?: number;
+	/** Since when the statuses have shown another cause than the stored incident, and which one. */
+	newCause?: { readonly observed: Incident; readonly sinceMs: number } | undefined;
 	/** The time of the last write. */
 	writtenMs: number;
 	/** How often the route's incidents were updated, and how often they were closed. These counts lengthen the delays. */
@@ -107,6 +109,7 @@ export class IncidentLog {
 			if (write === undefined) continue;
 
 			history.writtenMs = nowMs;
+			if (write.note !== "") history.newCause = undefined;
 			if (write.incident?.EndedAt === undefined) history.differsSinceMs = undefined;
 			writes.push({ key, ...write });
 		}
@@ -224,6 +227,7 @@ function buildIncident(
 		Cause: isOnlyEjection ? "ejected" : route.Cause,
 		Text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
 		Ejected: State === "down" ? [] : Ejected.sort().slice(0, namesMax),
+		...(State === "degraded" && Ejected.length > 0 && { Service: route.Service }),
 		Reporters: reporters.slice(0, namesMax).map(({ Node = "", StartedAt = "" }) => ({ Node, StartedAt })),
 	};
 }
@@ -239,16 +243,19 @@ function beginIncident(observed: Incident, history: RouteHistory, nowMs: number)
 	return { incident, note: incidentNote(incident) };
 }
 
-function asRelapse(observed: Incident, { Since }: Incident): Incident {
-	return { ...observed, Since, HasBreaks: true };
+function asRelapse(observed: Incident, { Since, ChangedAt }: Incident): Incident {
+	return { ...observed, Since, HasBreaks: true, ...(ChangedAt && { ChangedAt }) };
+}
+
+function hasSameCause(a: Incident, b: Incident): boolean {
+	return a.Cause === b.Cause && isDeepStrictEqual(a.Ejected, b.Ejected);
 }
 
 /** Returns whether an incident is a recurrence of one that ended shortly before. */
 function isRelapse(observed: Incident, ended: Incident, endedMs: number): boolean {
 	return (
 		ended.State === observed.State &&
-		ended.Cause === observed.Cause &&
-		isDeepStrictEqual(ended.Ejected, observed.Ejected) &&
+		hasSameCause(ended, observed) &&
 		Date.parse(observed.Since) - endedMs <= relapseMs[observed.State]
 	);
 }
@@ -268,15 +275,24 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 
 	if (observed.State !== stored.State) return { incident: observed, note: incidentNote(observed) };
 
-	const hasNewCause =
-		observed.Cause !== stored.Cause || observed.Ejected.some((name) => !stored.Ejected.includes(name));
+	// The write may be delayed, so remember when the cause changed.
+	const hasNewCause = !hasSameCause(observed, stored);
+	const { newCause } = history;
+	const changedMs = newCause !== undefined && hasSameCause(newCause.observed, observed) ? newCause.sinceMs : nowMs;
+	history.newCause = hasNewCause ? { observed, sinceMs: changedMs } : undefined;
 	if (!hasNewCause && isDeepStrictEqual(observed.Reporters, stored.Reporters)) return undefined;
 	if (nowMs - history.writtenMs < backoffMs(updateDelay, history.updates + 1)) return undefined;
 
 	history.updates++;
 	if (!hasNewCause) return { incident: { ...stored, Reporters: observed.Reporters }, note: "" };
 
-	const incident = { ...observed, Since: stored.Since, ...(stored.HasBreaks && { HasBreaks: stored.HasBreaks }) };
+	const { Since, HasBreaks } = stored;
+	const incident = {
+		...observed,
+		Since,
+		ChangedAt: new Date(changedMs).toISOString(),
+		...(HasBreaks && { HasBreaks }),
+	};
 	return { incident, note: incidentNote(incident) };
 }
 

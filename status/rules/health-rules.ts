@@ -1,6 +1,7 @@
 import type { ClusterStatus, ProblemCode, StatusOverview } from "../../protocol/api/problems.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, problemsPerCodeMax, warning } from "../finding.ts";
+import { findFaults, listCrashes } from "../service-faults.ts";
 import {
 	buildServiceRows,
 	classifyService,
@@ -34,7 +35,8 @@ export function findUnhealthyServices({
 	summaries,
 	lostServers,
 	tools,
-}: Pick<Facts, "summaries" | "lostServers" | "tools">): HealthFindings {
+	routes,
+}: Pick<Facts, "summaries" | "lostServers" | "tools" | "routes">): HealthFindings {
 	if (summaries === undefined || !hasInstanceCounts(summaries)) return { found: [], leftOut: {}, serviceCounts: null };
 
 	const lost = "error" in lostServers ? [] : lostServers;
@@ -44,6 +46,8 @@ export function findUnhealthyServices({
 	const leftOut: Partial<Record<ProblemCode, number>> = {};
 	const listed: ServiceCounts[] = [];
 	let unlistedCount = 0;
+	let healthyCount = 0;
+	const faults = findFaults(routes, listCrashes(tools));
 
 	for (const summary of withoutEndlessStarts(summaries, tools).filter(isUserService)) {
 		const state = classifyService(summary);
@@ -51,6 +55,10 @@ export function findUnhealthyServices({
 		// A service that had instances on a lost server is never healthy, so it is always listed.
 		const wasOnLostServer = servicesOnLostServers.has(summary.Name);
 		if (!wasOnLostServer) counts[state]++;
+
+		// A fault keeps its service out of the healthy ones, but is reported for its route or container.
+		const circumstances = { faults: faults.get(summary.Name), hasLostInstances: wasOnLostServer };
+		if (classifyService(summary, circumstances) === "healthy") healthyCount++;
 
 		const isProblemWithinLimit = state !== "healthy" && counts[state] <= problemsPerCodeMax;
 		if (wasOnLostServer || isProblemWithinLimit) {
@@ -65,7 +73,7 @@ export function findUnhealthyServices({
 	return {
 		found: rows.flatMap(describeServiceProblem),
 		leftOut,
-		serviceCounts: { Ready: counts.healthy, Total: rows.length + unlistedCount },
+		serviceCounts: { Ready: healthyCount, Total: rows.length + unlistedCount },
 	};
 }
 

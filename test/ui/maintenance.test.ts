@@ -63,6 +63,23 @@ describe("maintenance in Chromium", () => {
 		await ui.leave("500");
 	});
 
+	it("asks for the name if the other instance fails while the dialog is open", async () => {
+		for (const ID of ["pay-a", "pay-b"]) await client.agent.registerService({ Name: "pay", ID });
+		const page = await ui.open("dc1/services/pay");
+		await button(page, "Details of pay-a@n1").click();
+		await page.getByRole("button", { name: /^Maintenance.* pay-a@n1/ }).click();
+		await page.getByText("1 of 2 instances of pay remains.").waitFor();
+
+		await client.agent.serviceMaintenance("pay-b", true, { reason: "theirs" });
+		await eventually("the catalog has it", async () => (await readReasons("pay")).length === 1);
+		// The button is disabled already if the dialog has counted again.
+		await button(page, "Start maintenance").dispatchEvent("click");
+		await page.getByLabel("Type pay to continue").waitFor();
+		await page.getByText("No instances of pay remain for its clients.").waitFor();
+		expect(await readReasons("pay")).toEqual(["theirs"]);
+		await ui.leave();
+	});
+
 	it("says that a configuration file brings a deregistered instance back", async () => {
 		const page = await ui.open("dc1/services/mail");
 		await button(page, "Details of mail@n1").click();

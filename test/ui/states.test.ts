@@ -2,6 +2,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { createClient } from "../../client/index.ts";
 import type { Announcement, RouteInstanceReport } from "../../protocol/api/index.ts";
+import { incidentKey, incidentNote } from "../../protocol/routes/incidents.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { expectAccessible, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
@@ -20,12 +21,16 @@ function register(Name: string, ID: string, fields = {}) {
 	return client.agent.registerService({ ID, Name, Port: 8000 + ID.charCodeAt(ID.length - 1), Check, ...fields });
 }
 
-/** Keeps announcing a tool until the test ends. */
+const StartedAt = new Date().toISOString();
+let timer: NodeJS.Timeout | undefined;
+
+/** Keeps announcing a tool until the test ends, or announces it again. */
 async function announce(fields: Partial<Announcement>): Promise<void> {
-	const tool = { Name: "disco-template", ID: "1", Host: "edge", Version: "", StartedAt: new Date().toISOString() };
+	const tool = { Name: "disco-template", ID: "1", Host: "edge", Version: "", StartedAt };
 	const send = () => client.consumers.announce({ ...tool, Ready: true, Summary: "", Files: [], ...fields });
 	await send();
-	const timer = setInterval(() => void send(), 10_000);
+	clearInterval(timer);
+	timer = setInterval(() => void send(), 10_000);
 	onTestFinished(async () => {
 		clearInterval(timer);
 		// An announcement is valid for 30 seconds, during which the next test would see its problems.
@@ -35,7 +40,7 @@ async function announce(fields: Partial<Announcement>): Promise<void> {
 
 function announceRoute(
 	Service: string,
-	Cause: "ejected" | "check-failing",
+	Cause: "ejected" | "check-failing" | undefined,
 	odd: Readonly<Record<string, Partial<RouteInstanceReport>>>,
 ) {
 	const Instances = Object.entries(odd).map(
@@ -51,7 +56,8 @@ function announceRoute(
 	);
 	const Problems = Instances.flatMap(({ ID, Problem }) => (Problem === "" ? [] : `${ID}@n1: ${Problem}`));
 	const route = { Address: "http://localhost/demo", Port: 8080, Service, Options: [], Traffic, Ready: 1 };
-	return announce({ Routes: [{ ...route, State: "degraded", Cause, Total: Instances.length, Problems, Instances }] });
+	const state = Cause === undefined ? ({ State: "ok" } as const) : ({ State: "degraded", Cause } as const);
+	return announce({ Routes: [{ ...route, ...state, Total: Instances.length, Problems, Instances }] });
 }
 
 beforeAll(async () => {
@@ -92,6 +98,41 @@ it("shows an ejected instance on every page, and links to the balancer's port", 
 	await ui.leave();
 });
 
+it("keeps an ejection on the bars of its instance after it has ended", async () => {
+	for (const id of ["pay-1", "pay-2"]) await register("pay", id);
+	const ejected = { State: "draining", Ejected: true, Problem: "ejected: it failed 9 of 10 requests" } as const;
+	await announceRoute("pay", "ejected", { "pay-1": {}, "pay-2": ejected });
+	const page = await ui.open("dc1/services/pay");
+	await row(page, /pay-2.*Ejected from .* until now/).waitFor();
+
+	await announceRoute("pay", undefined, { "pay-1": {}, "pay-2": {} });
+	await row(page, /pay-2.*Ejected from.*Healthy from.*Healthy for.*after an ejection/).waitFor();
+	expect(await row(page, /pay-1/).textContent()).not.toContain("Ejected");
+	await expectAccessible(page);
+	await savePicture(page, "past ejection");
+
+	await ui.open("dc1/nodes/n1");
+	await row(page, /pay-2.*Ejected from.*after an ejection/).waitFor();
+	await ui.leave();
+});
+
+it("dates an outage's second cause from its own start", async () => {
+	const times = { Since: "2020-05-03T12:00:00.000Z", ChangedAt: "2020-05-04T12:00:00.000Z" };
+	const key = `v1/kv/${incidentKey({ Address: "two.test" })}`;
+	for (const event of [
+		{ Since: times.Since, Text: "first cause" },
+		{ ...times, Text: "second cause" },
+	]) {
+		const query = new URLSearchParams({ note: incidentNote({ State: "down", ...event }) });
+		await fetch(`${ui.root}${key}?${query}`, { method: "PUT", body: event.Text });
+	}
+
+	const page = await ui.open("dc1/changes");
+	await row(page, /two.test.*Down since 3 May 2020.*first cause/).waitFor();
+	await row(page, /two.test.*Still down, new cause at 4 May 2020.*second cause/).waitFor();
+	await ui.leave();
+});
+
 it("does not show a service as healthy while one of its containers keeps crashing", async () => {
 	await register("jobs", "jobs-1");
 	const Instances = [{ Service: "jobs", ID: "jobs-2" }];
@@ -109,6 +150,9 @@ it("does not show a service as healthy while one of its containers keeps crashin
 	await page.getByText("Crash loop: container jobs-2 keeps crashing").waitFor();
 	expect(await page.getByRole("main").innerText()).not.toContain("1 of 1 healthy");
 	await savePicture(page, "crash loop");
+
+	await ui.open("");
+	await row(page, /jobs-2 on edge container/).waitFor();
 	await ui.leave();
 });
 
@@ -117,11 +161,11 @@ it("shows an instance as starting on every page, until it fails without output",
 	await register("shop", "shop-2", { Check: { CheckID: "shop-2", TTL: "1h" } });
 	await client.agent.serviceMaintenance("shop-3", true, { reason: "new disk" });
 	await client.agent.serviceMaintenance("shop-4", true, { reason: "draining until 2020-05-03T12:00:00.000Z" });
-	const failing = { State: "critical", Problem: 'its check "http" is failing' } as const;
+	const starting = { State: "critical", Problem: "it is starting, and a check has no result yet" } as const;
 	const draining = { State: "draining" } as const;
 	await announceRoute("shop", "check-failing", {
 		"shop-1": {},
-		"shop-2": failing,
+		"shop-2": starting,
 		"shop-3": draining,
 		"shop-4": draining,
 	});
@@ -143,6 +187,17 @@ it("shows an instance as starting on every page, until it fails without output",
 	await row(page, /shop-4.*Drained at 3 May 2020/).waitFor();
 	await client.agent.updateCheck("shop-2", { status: "critical", output: "" });
 	await row(page, /Down shop-2/).waitFor();
+	await ui.leave();
+});
+
+it("says that a service with an instance in maintenance still serves, and shortens the default reason", async () => {
+	for (const id of ["mail-1", "mail-2"]) await register("mail", id);
+	await client.agent.serviceMaintenance("mail-1", true);
+
+	const page = await ui.open("");
+	await page.getByRole("link", { name: /^Services .* 1 with maintenance/ }).waitFor();
+	await ui.open("dc1/services/mail");
+	await row(page, /mail-1.*In maintenance.*no reason given/).waitFor();
 	await ui.leave();
 });
 

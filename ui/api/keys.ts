@@ -126,7 +126,7 @@ export function parseWithFlags(json: string): unknown {
 	return JSON.parse(json.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"'));
 }
 
-function decodeBase64(base64: string | null): Uint8Array<ArrayBuffer> {
+export function decodeBase64(base64: string | null): Uint8Array<ArrayBuffer> {
 	return Uint8Array.from(atob(base64 ?? ""), (character) => character.charCodeAt(0));
 }
 

@@ -1,7 +1,7 @@
 import { type HealthCheck, nodeMaintenanceId, serviceMaintenancePrefix } from "../../protocol/api/index.ts";
 import { runForEach, setMaintenance } from "./agents.ts";
 import { pause } from "./live.ts";
-import { describeFailedAction, fetchJson } from "./request.ts";
+import { describeError, describeFailedAction, fetchJson } from "./request.ts";
 
 /** An instance, or a node if `serviceId` is empty. */
 export interface Target {
@@ -32,15 +32,15 @@ export async function startMaintenance(
 	targets: readonly Target[],
 	start: (target: Target) => Promise<void>,
 ): Promise<Started> {
-	const marks = new Map<Target, string | undefined>();
+	const marks = new Map<Target, string | Error>();
 	let failure = "";
 
 	try {
 		await runForEach(targets, async (target) => {
 			if ((await readMark(target)) !== undefined) return;
 			await start(target);
-			// The maintenance has started even if this read fails. Undo then refuses, because it cannot recognize it.
-			marks.set(target, await awaitMark(target).catch(() => undefined));
+			// The maintenance has started even if this read fails. Undo then refuses, and says why.
+			marks.set(target, await awaitMark(target).catch((error: unknown) => new Error(describeError(error))));
 		});
 	} catch (error) {
 		if (marks.size === 0) throw error;
@@ -51,9 +51,11 @@ export async function startMaintenance(
 	return { count: marks.size, failure, undo };
 }
 
-async function endOwnMaintenance(target: Target, ownMark: string | undefined): Promise<void> {
-	if (ownMark === undefined)
-		throw new Error(`It is unknown who started the maintenance of ${target.name}. Use “End maintenance”.`);
+async function endOwnMaintenance(target: Target, ownMark: string | Error): Promise<void> {
+	if (ownMark instanceof Error)
+		throw new Error(
+			`Use “End maintenance” for ${target.name}, because its maintenance could not be read back: ${ownMark.message}`,
+		);
 
 	const mark = await readMark(target);
 	if (mark === undefined) return;
@@ -61,10 +63,11 @@ async function endOwnMaintenance(target: Target, ownMark: string | undefined): P
 	await setMaintenance(target.node, target.serviceId, false);
 }
 
-async function awaitMark(target: Target): Promise<string | undefined> {
+async function awaitMark(target: Target): Promise<string> {
 	for (let reads = 1; ; reads++) {
 		const mark = await readMark(target);
-		if (mark !== undefined || reads === readsMax) return mark;
+		if (mark !== undefined) return mark;
+		if (reads === readsMax) throw new Error("The catalog did not show it in time.");
 		await pause(readPauseMs);
 	}
 }

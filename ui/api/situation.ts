@@ -2,8 +2,9 @@ import { computed, type Signal, signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { AutopilotState, BriefServiceSummary, ClusterStatus, RouteTraffic } from "../../protocol/api/index.ts";
 import { type CheckFacts, listEjections, stateOfInstance } from "../../protocol/api/instance-state.ts";
+import { findFaults } from "../../status/service-faults.ts";
+import { hasLeader } from "../../status/unknown-facts.ts";
 import type { State } from "../health.ts";
-import { findFaults, withFaults } from "../service-faults.ts";
 import { buildRouteStates, buildServiceStates, findLostServers } from "../situation.ts";
 import { useHeartbeat } from "./heartbeat.ts";
 import { interruption, isVisible, type Live, notLoaded, staleness, withFailure } from "./live.ts";
@@ -31,18 +32,26 @@ export const status = computed(() => {
 export const problems = computed(() => status.value?.Problems ?? []);
 
 export const lostServers = computed(() => findLostServers(liveServers.value.value));
-const ejections = computed(() => listEjections(liveStatus.value.value?.Routes ?? []));
-const checkedServices = computed(() =>
-	buildServiceStates(liveServices.value.value ?? [], lostServers.value, ejections.value),
-);
+/**
+ * The last status of a cluster with a leader. Without one, the agent knows nothing of other machines' ejections and
+ * crashes, and the old instances on the pages would turn healthy.
+ */
+const lastFullStatus = signal<ClusterStatus | undefined>(undefined);
+liveStatus.subscribe(({ value }) => {
+	if (value === undefined || hasLeader(value)) lastFullStatus.value = value;
+});
+
+export const ejections = computed(() => listEjections(lastFullStatus.value?.Routes ?? []));
 /** The faults of each service, by its name. */
 export const faults = computed(() => {
-	const { Routes = [], Problems = [] } = liveStatus.value.value ?? {};
-	return Map.groupBy(findFaults(Routes, Problems), ({ service }) => service);
+	const { Routes = [], Problems = [] } = lastFullStatus.value ?? {};
+	return findFaults(Routes, Problems);
 });
 export const services = computed(() =>
-	checkedServices.value.map((each) => withFaults(each, faults.value.get(each.name))),
+	buildServiceStates(liveServices.value.value ?? [], lostServers.value, faults.value),
 );
+/** The services as their checks show them, which explains the state of their routes. */
+const checkedServices = computed(() => buildServiceStates(liveServices.value.value ?? [], lostServers.value));
 export const balancers = computed(() => liveStatus.value.value?.Balancers ?? []);
 export const routes = computed(() => buildRouteStates(liveStatus.value.value?.Routes ?? [], checkedServices.value));
 

@@ -9,6 +9,7 @@ const { deregister, drain, readInstances, readServiceNames, removeNode, runForEa
 );
 const { deleteKey, exportKeys, writeKey } = await import("./keys.ts");
 const { readLocks, releaseLock, restoreLock } = await import("./locks.ts");
+const { startMaintenance } = await import("./maintenance.ts");
 const { deleteQuery } = await import("./queries.ts");
 
 const failure = (status: number) => new Response("refused", { status });
@@ -69,6 +70,15 @@ test.each([
 	const requests = stubAgent(() => failure(500));
 	await expect(act()).rejects.toThrow("refused");
 	expect(requests.map(({ url }) => url.pathname + url.search)).toEqual([`/v1/disco/agents/n%2F1/${path}`]);
+});
+
+test("Undo says why it cannot recognize a maintenance, and ends none", async () => {
+	const requests = stubAgent(() => (requests.length === 1 ? [] : failure(500)));
+	const { count, undo } = await startMaintenance([{ node: "n1", serviceId: "", name: "n1" }], async () => {});
+
+	expect(count).toBe(1);
+	await expect(undo()).rejects.toThrow("its maintenance could not be read back: refused");
+	expect(requests.map(({ method }) => method)).toEqual(["GET", "GET"]);
 });
 
 test("the dialogs read the services and instances that an action affects", async () => {

@@ -38,7 +38,7 @@ export function confirmAction(action: Action): void {
 
 function ConfirmDialog({ action }: { readonly action: Action }) {
 	const { title, effect, withdrawal, verb, field, run } = action;
-	const remaining = useRemaining(withdrawal);
+	const { remaining, recount } = useRemaining(withdrawal);
 	const isCounting = withdrawal !== undefined && remaining === undefined;
 	const typed = action.typed ?? (mayTakeLast(remaining) ? withdrawal?.name : undefined);
 
@@ -55,6 +55,9 @@ function ConfirmDialog({ action }: { readonly action: Action }) {
 		failure.value = "";
 
 		try {
+			const needsName = withdrawal !== undefined && typed === undefined && mayTakeLast(await recount());
+			if (needsName) throw new Error("Nothing was changed, because the remaining instances have just changed.");
+
 			await run(text.value);
 			dialog?.close();
 		} catch (error) {

@@ -37,6 +37,8 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 	// The chosen tag must be in the menu, even if no row has it.
 	const tags = tag === "" || rowTags.includes(tag) ? rowTags : [tag, ...rowTags];
 	const problemCount = rows.filter(({ state }) => isProblem(state)).length;
+	// A page also has no rows while it cannot read them.
+	const withCount = (text: string, count: number) => (rows.length === 0 ? text : `${text} ${count}`);
 
 	return (
 		<>
@@ -45,8 +47,8 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 				name="status"
 				label="Show"
 				options={[
-					["", `All ${rows.length}`],
-					["problem", `Problems ${problemCount}`],
+					["", withCount("All", rows.length)],
+					["problem", withCount("Problems", problemCount)],
 				]}
 			/>
 			<Menu text={<Icon name="queries" />} label="More filters and sorting" class="square">

@@ -127,7 +127,9 @@ async function endMaintenance(names: readonly string[]): Promise<void> {
 }
 
 function confirmRemoveNode(node: Node, agent: "failed" | "none"): void {
-	const { Node: name, Services: services, Checks: checks } = node;
+	const { Node: name, Checks: checks } = node;
+	const services = node.Services.filter(({ Service }) => Service !== serversService);
+	const isServer = services.length < node.Services.length;
 	const explanation =
 		agent === "failed"
 			? "Its agent has failed. If the machine returns, it registers itself again."
@@ -138,9 +140,10 @@ function confirmRemoveNode(node: Node, agent: "failed" | "none"): void {
 		effect: (
 			<>
 				<p>
-					Removes {name} with {pluralize(services.length, "service")}, {pluralize(checks.length, "check")} and all its
+					Removes {name} with {pluralize(services.length, "instance")}, {pluralize(checks.length, "check")} and all its
 					sessions, which releases their locks.
 				</p>
+				{isServer && agent === "failed" && <p>It also stops being one of the cluster's servers.</p>}
 				<p>{explanation}</p>
 			</>
 		),

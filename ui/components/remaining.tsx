@@ -1,9 +1,10 @@
+import { useSignal } from "@preact/signals";
 import { type Instance, readInstances, runForEach } from "../api/agents.ts";
-import { useRead } from "../api/live.ts";
 import { describeError } from "../api/request.ts";
 import { liveStatus } from "../api/situation.ts";
+import { usePolled } from "../api/tools.ts";
 import { countRemainder, type Remainder } from "../remaining.ts";
-import { pluralize } from "../words.ts";
+import { listNames, pluralize } from "../words.ts";
 import { StateIcon } from "./state.tsx";
 
 /** The instances that an action takes out of service. */
@@ -23,8 +24,16 @@ const countedMax = 200;
 /** Maximum number of services that the dialog lists. */
 const shownMax = 10;
 
-export function useRemaining(withdrawal: Withdrawal | undefined): Count {
-	return useRead(async () => withdrawal && countRemaining(withdrawal).catch(describeError), []);
+/** Keeps counting while the dialog is open. `recount` also counts at once, and returns the result. */
+export function useRemaining(withdrawal: Withdrawal | undefined) {
+	const remaining = useSignal<Count>(undefined);
+	const recount = async () => {
+		remaining.value = withdrawal && (await countRemaining(withdrawal).catch(describeError));
+		return remaining.peek();
+	};
+
+	usePolled(async () => ({ value: await recount(), index: 0, isPartial: false }));
+	return { remaining: remaining.value, recount };
 }
 
 /** Returns whether a service loses its last instances, or whether that could not be ruled out. */
@@ -43,12 +52,14 @@ export function Remaining({ result }: { readonly result: Count }) {
 
 	return (
 		<ul class="remaining">
-			{counts.slice(0, shownMax).map(({ service, left, all }) => (
+			{counts.slice(0, shownMax).map(({ service, left, all, lostRoutes, isSticky, isLast }) => (
 				<li key={service}>
-					<StateIcon state={left === 0 ? "critical" : left * 2 <= all ? "warning" : "passing"} isSilent />
+					<StateIcon state={left === 0 || isLast ? "critical" : left * 2 <= all ? "warning" : "passing"} isSilent />
 					{left === 0
 						? `No instances of ${service} remain for its clients.`
 						: `${left} of ${all} instances of ${service} ${left === 1 ? "remains" : "remain"}.`}
+					{left > 0 && lostRoutes.length > 0 && ` None remains for ${listNames(lostRoutes)}.`}
+					{isSticky && " Visitors with a sticky session stay on an instance in maintenance."}
 				</li>
 			))}
 			{total > shownMax && <li class="quiet">and {pluralize(total - shownMax, "more service")}</li>}
@@ -64,7 +75,10 @@ async function countRemaining({ services, isAffected }: Withdrawal): Promise<Cou
 		counts.push(countRemainder(service, instances, liveStatus.peek().value?.Routes ?? [], isAffected));
 	});
 
-	// Sort by the fraction `left / all`, then by name. Cross-multiplying avoids a division by zero.
-	counts.sort((a, b) => a.left * b.all - b.left * a.all || (a.service < b.service ? -1 : 1));
+	// Sort the losses first, then by the fraction `left / all`, then by name. Cross-multiplying avoids a division by zero.
+	counts.sort(
+		(a, b) =>
+			Number(b.isLast) - Number(a.isLast) || a.left * b.all - b.left * a.all || (a.service < b.service ? -1 : 1),
+	);
 	return { counts, total: names.length };
 }

@@ -9,6 +9,20 @@ setInterval(() => {
 	now.value = Date.now();
 }, minuteMs);
 
+const plannedTicks = new Set<number>();
+
+/** Updates `now` at a time within the next minute too, because a text changes then. */
+function tickAt(timeMs: number): void {
+	const waitMs = timeMs - Date.now();
+	if (waitMs > minuteMs || plannedTicks.has(timeMs)) return;
+
+	plannedTicks.add(timeMs);
+	setTimeout(() => {
+		plannedTicks.delete(timeMs);
+		now.value = Math.max(timeMs, Date.now());
+	}, waitMs);
+}
+
 type Moment = number | string | Date;
 
 const timeOfDayFormat = new Intl.DateTimeFormat("en-GB", { timeStyle: "short" });
@@ -38,6 +52,7 @@ const drainPattern = new RegExp(`${drainReasonPrefix}(\\d[\\d:.T-]+Z)`);
 export function withDrainTime(text: string): string {
 	return text.replace(drainPattern, (_, time: string) => {
 		const isOver = Date.parse(time) <= Math.max(now.value, Date.now());
+		if (!isOver) tickAt(Date.parse(time));
 		return `${isOver ? "Drained at" : "Draining until"} ${formatTime(time)}`;
 	});
 }

@@ -1,9 +1,12 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { Timeline, TimelineEntry } from "../../protocol/api/index.ts";
+import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
+import { useEjectionPeriods } from "../api/incidents.ts";
 import { interruption, staleness } from "../api/live.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
 import { withShortDefaultReason } from "../cause.ts";
+import { type EjectionPeriod, withEjection } from "../ejections.ts";
 import { type State, stateOfCheck } from "../health.ts";
 import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
 import { capitalize } from "../words.ts";
@@ -26,6 +29,8 @@ interface History {
 
 /** The changes that the bars on the page show. */
 const loadedHistory = signal<History | undefined>(undefined);
+/** The ejections that the bars show. Undefined if they are unknown, in which case the bars show only checks. */
+const loadedEjections = signal<readonly EjectionPeriod[] | undefined>(undefined);
 
 /**
  * The maximum number of entries that the agent returns in one response. If there are more, only the newest are read,
@@ -61,6 +66,13 @@ export function useTimelineHistory(
 		return () => controller.abort();
 	}, [kind, name, minutes, statuses, registrations, interruption.value === undefined]);
 
+	const ejections = useEjectionPeriods(minutes);
+	useEffect(() => {
+		loadedEjections.value = ejections;
+		// The bars end at `now`, which may be up to a minute before the latest ejection.
+		now.value = Date.now();
+	}, [ejections]);
+
 	// Clear the history when the user leaves the page, so that the next page does not draw it.
 	useEffect(
 		() => () => {
@@ -95,11 +107,15 @@ function spansForChecks(checks: Checks, entries: readonly TimelineEntry[]): read
 	return buildSpans(checks, entries, { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
 }
 
-export function spansOfInstance(node: string, id: string, checks: Checks): readonly Span[] {
+export function spansOfInstance(service: string, node: string, id: string, checks: Checks): readonly Span[] {
 	// The checks of the node have no service ID, and affect every instance.
 	const isRelevant = ({ Kind, Node, ServiceID = id }: TimelineEntry) =>
 		Kind !== "node" && Node === node && ServiceID === id;
-	return spansForChecks(checks, loadedChanges().filter(isRelevant));
+	const ofChecks = spansForChecks(checks, loadedChanges().filter(isRelevant));
+
+	const name = shortInstanceName({ ID: id, Node: node });
+	const ejections = loadedEjections.value?.filter((each) => each.service === service && each.names.includes(name));
+	return (ejections ?? []).reduce(withEjection, ofChecks);
 }
 
 /** Returns the states of one of a node's own checks. The page has read only the changes of that node. */
@@ -146,6 +162,7 @@ interface CurrentStateProps {
 
 const problemNouns = {
 	critical: "a failure",
+	ejected: "an ejection",
 	warning: "a warning",
 	maintenance: "maintenance",
 	absent: "a gap",
@@ -192,16 +209,22 @@ export function CurrentState({ state, checks, spans, ejection = "" }: CurrentSta
 	return <span class="why">{text}</span>;
 }
 
+const legendStates = ["passing", "warning", "critical", "maintenance", "starting", "absent", "none"] as const;
+
 export function Legend() {
+	const showsEjections = loadedEjections.value !== undefined;
 	return (
 		<ul class="legend">
-			<li>Each bar shows the worst check in {chosenRange().minutes / cellCount} minutes.</li>
-			{(["passing", "warning", "critical", "maintenance", "starting", "absent", "none"] as const).map((state) => (
+			<li>
+				Each bar shows the worst {showsEjections ? "state" : "check"} in {chosenRange().minutes / cellCount} minutes.
+			</li>
+			{legendStates.map((state) => (
 				<li key={state}>
 					<span class="strip">
 						<i class={state} />
 					</span>
 					{state === "none" ? "No data" : state === "maintenance" ? "Maintenance" : spanLabels[state]}
+					{state === "warning" && showsEjections && " or ejected"}
 				</li>
 			))}
 		</ul>

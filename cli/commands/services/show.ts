@@ -7,6 +7,7 @@ import type { LostServer, Tool } from "../../../protocol/api/index.ts";
 import { type Ejection, listEjections } from "../../../protocol/api/instance-state.ts";
 import { findBalancers, mergeRoutes } from "../../../protocol/routes/index.ts";
 import { readLostServers } from "../../../status/client/servers.ts";
+import { type Fault, findFaults, listCrashes } from "../../../status/service-faults.ts";
 import {
 	buildServiceRows,
 	hasInstanceCounts,
@@ -54,8 +55,8 @@ export function showServices(
 	return withClient(values, io, async (client, read, hidden) => {
 		if (name === undefined) {
 			const { counts, isFiltered } = await readCounts(client, read, hidden);
-			const { lost, withRoutes } = await readContext(client, warn);
-			const services = buildServiceRows(counts, lost).map(withRoutes);
+			const { lost, faults, withRoutes } = await readContext(client, warn);
+			const services = buildServiceRows(counts, lost, faults).map(withRoutes);
 
 			if (isFiltered) warn(hiddenWarning);
 			if (json) io.stdout(jsonText(services.map(serviceToJson)));
@@ -71,7 +72,7 @@ export function showServices(
 		// Service names are case-insensitive in the catalog, so use the spelling with which the service was registered.
 		const canonicalName = entries[0]?.Service.Service ?? name;
 		const lost = context.lost.filter(({ Services }) => Services.includes(canonicalName));
-		const row = buildRowFromInstances(canonicalName, entries, lost);
+		const row = buildRowFromInstances(canonicalName, entries, lost, context.faults);
 
 		if (row === undefined) {
 			await hidden.refuse(found, named("service", name), allNodes);
@@ -100,9 +101,10 @@ function buildRowFromInstances(
 	name: string,
 	entries: Parameters<typeof summarizeService>[1],
 	lost: readonly LostServer[],
+	faults: ReadonlyMap<string, readonly Fault[]>,
 ): ServiceRow | undefined {
 	const summaries = entries.length === 0 ? [] : [summarizeService(name, entries)];
-	return buildServiceRows(summaries, lost).find((row) => row.name === name);
+	return buildServiceRows(summaries, lost, faults).find((row) => row.name === name);
 }
 
 /**
@@ -139,6 +141,7 @@ async function readContext(
 	readonly lost: readonly LostServer[];
 	readonly tools: readonly Tool[];
 	readonly ejections: readonly Ejection[];
+	readonly faults: ReadonlyMap<string, readonly Fault[]>;
 	readonly withRoutes: (row: ServiceRow) => RoutedService;
 }> {
 	const warnAndSkip = (subject: string) => (error: unknown) => {
@@ -167,17 +170,9 @@ async function readContext(
 		lost,
 		tools,
 		ejections,
-		withRoutes: (row) => ({ ...withEjections(row, ejections), routes: (routes.get(row.name) ?? []).toSorted() }),
+		faults: findFaults(merged, listCrashes(tools)),
+		withRoutes: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
 	};
-}
-
-/** Shows a service as degraded if the balancers have ejected some of its instances. */
-function withEjections(row: ServiceRow, ejections: readonly Ejection[]): ServiceRow {
-	const own = ejections.filter(({ Service }) => Service === row.name);
-	if (own[0] === undefined || row.state === "DOWN") return row;
-
-	const servingCount = Math.max(0, row.servingCount - own.length);
-	return { ...row, state: "degraded", servingCount, cause: row.state === "degraded" ? row.cause : own[0].Problem };
 }
 
 function serviceToJson({ name, state, servingCount, instanceCount, cause, routes, tags }: RoutedService): object {

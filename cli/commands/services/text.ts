@@ -12,6 +12,8 @@ export interface RoutedService extends ServiceRow {
 	readonly routes: readonly string[];
 }
 
+const isPartlyInMaintenance = ({ state, servingCount }: ServiceRow) => state === "maint" && servingCount > 0;
+
 /** Formats the output of `disco services`: one line per service, followed by the totals. */
 export function formatServiceList(services: readonly RoutedService[], width: number): string {
 	if (services.length === 0) return 'No services yet. Add one: "disco services register -name api -port 8080"\n';
@@ -34,7 +36,7 @@ export function formatServiceList(services: readonly RoutedService[], width: num
 		DOWN: "down",
 		degraded: "degraded",
 		starting: "starting",
-		maint: "in maintenance",
+		maint: services.some(isPartlyInMaintenance) ? "with maintenance" : "in maintenance",
 		healthy: "healthy",
 	};
 	const counts = Object.entries(stateDescriptions).flatMap(([countedState, description]) => {
@@ -62,16 +64,18 @@ export function formatServiceDetails(
 		readonly nowMs: number;
 	},
 ): string {
-	const { name, state, servingCount, instanceCount, routes } = service;
+	const { name, state, servingCount, instanceCount, routes, fault, cause } = service;
 	const serving =
 		instanceCount === 0
 			? "no instances are left"
 			: `${servingCount} of ${instanceCount} ${instanceCount === 1 ? "instance" : "instances"} serving`;
+	// An ejection is shown below its instance. The instances do not show the other faults.
+	const explanation = fault === undefined || fault === "ejected" ? serving : oneLine(cause);
 
 	const verb = instances.some(({ State }) => State === "unknown") ? "was last" : "is";
 
 	const blocks = [
-		wrapText(`${oneLine(name)} ${verb} ${state === "maint" ? "in maintenance" : state}: ${serving}.`, {
+		wrapText(`${oneLine(name)} ${verb} ${state === "maint" ? "in maintenance" : state}: ${explanation}.`, {
 			indent: "",
 			width,
 		}),

@@ -19,7 +19,7 @@ import { serversService } from "../../situation.ts";
 import { listNames, pluralize } from "../../words.ts";
 import { linkToKey } from "../keys/link.ts";
 import { causeOf, deployedProject, type Group, groupChanges } from "./change-list.ts";
-import { describeChange } from "./change-words.ts";
+import { describeAuthor, describeChange } from "./change-words.ts";
 import { IncidentDetails, IncidentRoute, IncidentSummary, parseIncident } from "./incident.tsx";
 
 interface ChangeRowsProps {
@@ -177,15 +177,7 @@ function Subject({ group }: { readonly group: Group }) {
 /** Describes a change in one line, with its author and note. Once revealed, short values are shown in the line too. */
 function Change({ group, isShown }: { readonly group: Group; readonly isShown: boolean }) {
 	const [entry] = group;
-	const {
-		Kind: kind,
-		CheckID: check = "",
-		Before: before,
-		After: after,
-		Author: author,
-		Note: note,
-		Output: output,
-	} = entry;
+	const { Kind: kind, CheckID: check = "", Before: before, After: after, Note: note, Output: output } = entry;
 
 	const incident = parseIncident(entry);
 	if (incident !== undefined) return <IncidentSummary incident={incident} />;
@@ -194,9 +186,7 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 	const state = entry.Starting === "after" ? "starting" : stateOfCheck(check, after ?? "passing");
 	// A connection error names the address of one instance.
 	const reason = group.length > 1 && parseCause(output ?? "").code === "" ? causeOf(entry) : (output ?? "");
-	// An agent deregisters a service with the token that registered it, whoever has asked for that.
-	const by = kind === "service" ? "with the token of" : "by";
-	const attribution = [kind !== "check" && author && `${by} ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
+	const attribution = describeAuthor(entry);
 
 	return (
 		<span title={attribution || undefined}>

@@ -70,3 +70,10 @@ export function describeChange(group: Group): string {
 			return group.length === 1 && after ? `Registered at ${formatLocation(after)}` : "Registered";
 	}
 }
+
+/** Returns who made a change, and their note. */
+export function describeAuthor({ Kind, Author, Note }: TimelineEntry): string {
+	// An agent deregisters a service with the token that registered it, whoever has asked for that.
+	const by = Kind === "service" ? "with the token of" : "by";
+	return [Kind !== "check" && Author && `${by} ${Author}`, Note && `“${Note}”`].filter(Boolean).join(": ");
+}

@@ -30,8 +30,10 @@ function incidentState({ State, End }: IncidentChange) {
 	return State === "down" ? "critical" : "warning";
 }
 
-function describeIncident({ State, Since, HasBreaks, End }: IncidentChange): string {
+function describeIncident({ State, Since, HasBreaks, ChangedAt, End }: IncidentChange): string {
 	const breaks = HasBreaks ? " on and off" : "";
+	if (End === undefined && ChangedAt !== undefined)
+		return `Still ${State}${breaks}, new cause at ${formatTime(ChangedAt)}`;
 	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"}${breaks} since ${formatTime(Since)}`;
 
 	const duration = describeDuration(Date.parse(End.Time) - Date.parse(Since));
@@ -59,11 +61,12 @@ export function IncidentSummary({ incident }: { readonly incident: IncidentChang
 	);
 }
 
-export function IncidentDetails({ incident: { Since, End, Text } }: { readonly incident: IncidentChange }) {
+export function IncidentDetails({ incident: { Since, ChangedAt, End, Text } }: { readonly incident: IncidentChange }) {
 	return (
 		<>
 			<p>
 				From {formatExactTime(Since)} {End && `until ${formatExactTime(End.Time)}`}
+				{ChangedAt && `, with this cause since ${formatExactTime(ChangedAt)}`}
 			</p>
 			<pre>{Text}</pre>
 		</>

@@ -175,16 +175,16 @@ function Instances({ node }: { readonly node: BriefNode }) {
 				{ label: "Port", width: 60, class: "quiet", cell: ({ Port }) => <code>{Port || ""}</code> },
 				{
 					...historyColumn,
-					cell: ({ ID, checks }) => <Bars spans={spansOfInstance(name, ID, checks)} />,
+					cell: ({ ID, Service, checks }) => <Bars spans={spansOfInstance(Service, name, ID, checks)} />,
 				},
 				{
 					label: "State",
 					class: "below apart quiet",
-					cell: ({ ID, state, checks }) => (
+					cell: ({ ID, Service, state, checks }) => (
 						<CurrentState
 							state={state}
 							checks={checks}
-							spans={spansOfInstance(name, ID, checks)}
+							spans={spansOfInstance(Service, name, ID, checks)}
 							ejection={ejectionOf(name, ID)}
 						/>
 					),

@@ -4,7 +4,7 @@ import { StateIcon } from "../../components/state.tsx";
 import { formatTime } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
-import { countInState, stateInTotals } from "../../situation.ts";
+import { countInState } from "../../situation.ts";
 import { pluralize } from "../../words.ts";
 import { formatErrorRate, formatRate } from "../routes/traffic.ts";
 
@@ -13,14 +13,19 @@ type States = readonly { readonly state: State }[];
 /** Shows the headline figures. Routes and traffic appear only if a balancer reports them. */
 export function Totals({ nodes }: { readonly nodes: States }) {
 	const instances = services.value.reduce((sum, { summary }) => sum + (summary?.InstanceCount ?? 0), 0);
-	const paused = services.value.reduce((sum, { summary }) => sum + (summary?.InstancesMaintenance ?? 0), 0);
-	const serviceStates = services.value.map((service) => ({ state: stateInTotals(service) }));
-	const serviceNote = paused > 0 ? `${pluralize(paused, "instance")} in maintenance` : pluralize(instances, "instance");
+	const isPartly = services.value.some(
+		({ state, summary }) => state === "maintenance" && summary?.InstancesMaintenance !== summary?.InstanceCount,
+	);
 	const hasBalancers = balancers.value.length > 0;
 
 	return (
 		<div class="box totals">
-			<Total label="Services" rows={serviceStates} note={serviceNote} />
+			<Total
+				label="Services"
+				rows={services.value}
+				note={pluralize(instances, "instance")}
+				paused={isPartly ? "with maintenance" : undefined}
+			/>
 			{hasBalancers && (
 				<Total label="Routes" rows={routes.value} note={pluralize(balancers.value.length, "balancer")} />
 			)}
@@ -37,11 +42,19 @@ const problemWords = [
 	["starting", "starting"],
 ] as const;
 
+interface TotalProps {
+	readonly label: string;
+	readonly rows: States;
+	readonly note: string;
+	/** Replaces "in maintenance", which is not true of a service that still serves. */
+	readonly paused?: string | undefined;
+}
+
 /**
  * A tile that shows how many of the rows are healthy, and how many have each kind of problem. `note` is shown if none
  * has a problem.
  */
-function Total({ label, rows, note }: { readonly label: string; readonly rows: States; readonly note: string }) {
+function Total({ label, rows, note, paused }: TotalProps) {
 	const problems = problemWords
 		.map(([state, word]) => ({ state, word, number: countInState(rows, state) }))
 		.filter(({ number }) => number > 0);
@@ -65,7 +78,7 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 				{problems.map(({ state, word, number }) => (
 					<span key={state}>
 						<StateIcon state={state} isSilent />
-						{number} {word}
+						{number} {state === "maintenance" ? (paused ?? word) : word}
 					</span>
 				))}
 			</span>

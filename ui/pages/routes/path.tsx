@@ -1,6 +1,5 @@
 import { type ComponentChildren, Fragment } from "preact";
 import { isDrainReason, type RouteInstanceReport } from "../../../protocol/api/index.ts";
-import { stateOfInstance } from "../../../protocol/api/instance-state.ts";
 import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import { certificateText, describeRequestPaths, type MergedRoute } from "../../../protocol/routes/merge.ts";
 import { type BriefCheck, type BriefEntry, instanceKey } from "../../api/catalog.ts";
@@ -45,16 +44,9 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 	const findChecks = useChecks(route);
 	const validity = certificateText(route, Date.now());
 
-	// A balancer reports a check without a result as failing.
-	const starting = Instances.filter((each) => stateOfInstance(findChecks(each)) === "starting");
-	const asStarting = (text: string, instance: RouteInstanceReport) => {
-		const name = shortInstanceName(instance);
-		return text.replace(`${name}: ${instance.Problem}`, () => `${name}: its check has no result yet`);
-	};
-
 	// The rows and the diagram have room only for the start of a cause, so the full texts are listed below them.
 	const fullTexts = [
-		...Problems.map((text) => starting.reduce(asStarting, text)),
+		...Problems,
 		...(reason === "" ? [] : [withDrainTime(reason)]),
 		...(route.Warnings ?? []).map((warning) => `Warning: ${warning}`),
 	];

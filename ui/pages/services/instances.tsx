@@ -137,7 +137,7 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 
 /** Returns the history of an instance. For an instance on a lost server, the time since the loss is shown as down. */
 function rowSpans({ entry, node, id }: InstanceRow): readonly Span[] {
-	const spans = spansOfInstance(node, id, entry?.Checks ?? []);
+	const spans = spansOfInstance(entry?.Service.Service ?? "", node, id, entry?.Checks ?? []);
 	const last = spans.at(-1);
 	if (entry !== undefined || last === undefined) return spans;
 

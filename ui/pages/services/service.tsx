@@ -9,9 +9,8 @@ import { ServiceActions } from "../../components/service-actions.tsx";
 import { Badge } from "../../components/state.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
-import { countStates, describeCounts, stateOfCounts } from "../../health.ts";
+import { countStates, describeService, faultLabels } from "../../health.ts";
 import { currentPage, linkTo } from "../../router.ts";
-import { withFaults } from "../../service-faults.ts";
 import { settings } from "../../settings.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { RouteLink } from "../routes/route-link.tsx";
@@ -45,10 +44,9 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 		instances.map(({ Node, Service, Checks }) => instanceState(Node.Node, Service.ID, Checks, /* isStale */ false)),
 	);
 	const ownFaults = faults.value.get(name) ?? [];
-	const { state, health } = withFaults(
-		{ state: stateOfCounts(counts, hasLostInstances), health: describeCounts(counts) },
-		ownFaults,
-	);
+	const { state, health } = describeService(counts, { faults: ownFaults, hasLostInstances });
+	// An ejection is shown in the row of its instance.
+	const notices = ownFaults.flatMap(({ kind, reason }) => (kind === "ejected" ? [] : { kind, reason }));
 	const badge =
 		instances.length > 0 ? (
 			<Badge state={state} text={`${health}${hasLostInstances ? ", others lost" : ""}`} />
@@ -65,9 +63,9 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 				{instances.length > 0 && <CopyAddresses instances={instances} />}
 				{instances.length > 0 && <ServiceActions name={name} instances={instances} />}
 			</Title>
-			{ownFaults.slice(0, faultsMax).map((fault, at) => (
-				<p key={at} class={`notice ${fault.state}`}>
-					{fault.health}: {fault.reason}
+			{notices.slice(0, faultsMax).map(({ kind, reason }, at) => (
+				<p key={at} class={`notice ${kind === "route-down" || kind === "route-unserved" ? "critical" : "warning"}`}>
+					{faultLabels[kind]}: {reason}
 				</p>
 			))}
 			<Loaded live={live}>

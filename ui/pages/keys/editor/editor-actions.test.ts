@@ -113,6 +113,16 @@ test.each([
 });
 
 test.each([
+	[500, "No cluster leader"],
+	[409, "The previous value is not stored, or the key has changed again."],
+])("the notice says why it offers no Undo after status %i", async (status, reason) => {
+	const stored = [{ Key: "a", Flags: 0, Value: btoa("old"), ModifyIndex: 8 }];
+	stubAgent(({ method }) => (method === "GET" ? stored : new Response("No cluster leader", { status })));
+	await actions.reportWrite("Saved.", current);
+	expect(notice()).toBe(`Saved. Undo is not available: ${reason}`);
+});
+
+test.each([
 	[[], false],
 	[["b"], true],
 ])("a move whose preview overwrites %j may overwrite: %s", async (Changed, mayOverwrite) => {

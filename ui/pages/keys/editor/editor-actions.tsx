@@ -16,7 +16,7 @@ import {
 	undoChange,
 	writeKey,
 } from "../../../api/keys.ts";
-import { StatusError } from "../../../api/request.ts";
+import { describeError, StatusError } from "../../../api/request.ts";
 import { confirmAction } from "../../../components/action.tsx";
 import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
@@ -37,15 +37,21 @@ const importBytesMax = 4 * 1024 ** 2;
 const noteField = { label: "Note" };
 
 /**
- * Shows a notice after a write to one key. The notice offers to undo the write, unless it changed nothing, someone else
- * has written the key since, or the history lacks the previous value.
+ * Shows a notice after a write to one key. The notice offers to undo the write, unless it changed nothing or someone
+ * else has written the key since. If anything else prevents that, the notice says why.
  */
 export async function reportWrite(text: string, written: NewValue): Promise<void> {
 	refreshTree();
 
-	// If a request fails here, the write is still reported, but cannot be undone.
-	const index = await findUndoableIndex(written).catch(() => undefined);
-	notify(text, index === undefined ? undefined : () => undo(index));
+	try {
+		const index = await findUndoableIndex(written);
+		notify(text, index === undefined ? undefined : () => undo(index));
+	} catch (error) {
+		// The agent words its refusal for a real undo, and ends it with "nothing was written".
+		const isRefused = error instanceof StatusError && error.status === 409;
+		const reason = isRefused ? "The previous value is not stored, or the key has changed again." : describeError(error);
+		notify(`${text} Undo is not available: ${reason}`);
+	}
 }
 
 /** Reads a key back to learn the index of the write, and asks the servers whether they could undo it. */

@@ -1,0 +1,14 @@
+import { effect } from "@preact/signals";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { withDrainTime } from "./time.tsx";
+
+test("the text of a drain changes at its end", () => {
+	vi.useFakeTimers();
+	onTestFinished(() => void vi.useRealTimers());
+	const reason = `draining until ${new Date(Date.now() + 10_000).toISOString()}`;
+
+	const shown: string[] = [];
+	onTestFinished(effect(() => void shown.push(withDrainTime(reason))));
+	vi.advanceTimersByTime(10_000);
+	expect(shown).toEqual([expect.stringMatching(/^Draining until/), expect.stringMatching(/^Drained at/)]);
+});
