@@ -72,6 +72,8 @@ export interface Loss {
 interface Context {
 	/** Counts, by code, the additional problems that are not listed. */
 	readonly leftOut: ClusterStatus["Counts"];
+	/** The services that a failing route or a crash makes worse than their checks do, with the code of that state. */
+	readonly worsened?: ReadonlyMap<string, ProblemCode> | undefined;
 	readonly isAllChecked: boolean;
 	readonly loss: Loss | undefined;
 }
@@ -79,14 +81,48 @@ interface Context {
 const isLossKind = ([codes]: ProblemKind) => lostMachineCodes.some((code) => codes.includes(code));
 const kindsWorseThanLoss = kinds.slice(0, kinds.findIndex(isLossKind));
 
+const serviceCodes: readonly ProblemCode[] = [
+	"service-down",
+	"service-degraded",
+	"service-starting",
+	"service-maintenance",
+];
+
+/**
+ * Returns the kind of each problem, so that a number of services agrees with `disco services`. A worsened service
+ * without a problem of its own only raises a number, because the problem of its route or container is named anyway.
+ */
+function listKinds(problems: readonly Problem[], worsened: Context["worsened"]): readonly (ProblemKind | undefined)[] {
+	// The outage of a route may be excused, as during a deployment.
+	const isRouteDown = problems.some(({ Code }) => Code === "route-down");
+	const remaining = new Map([...(worsened ?? [])].filter(([, code]) => code !== "service-down" || isRouteDown));
+
+	const listed = problems.map((problem) => {
+		const code = serviceCodes.includes(problem.Code) ? remaining.get(problem.Subject.Name) : undefined;
+		if (code === undefined) return kindOfProblem(problem);
+
+		remaining.delete(problem.Subject.Name);
+		return findKind(code, problem.Severity);
+	});
+
+	const named = new Set(listed);
+	return [
+		...listed,
+		...[...remaining.values()].map((code) => findKind(code, "warning")).filter((kind) => named.has(kind)),
+	];
+}
+
 /** Builds a sentence that describes the two worst kinds of problems. It begins with `loss`, if there is one. */
-export function buildHeadline(problems: readonly Problem[], { leftOut, isAllChecked, loss }: Context): string {
+export function buildHeadline(
+	problems: readonly Problem[],
+	{ leftOut, worsened, isAllChecked, loss }: Context,
+): string {
 	if (problems.length === 0)
 		return isAllChecked ? "Everything is healthy" : "No problem was found, but not everything could be checked";
 
 	const counts = new Map<ProblemKind | undefined, number>();
 	const addToCount = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
-	for (const problem of selectShownProblems(problems)) addToCount(kindOfProblem(problem), 1);
+	for (const kind of listKinds(selectShownProblems(problems), worsened)) addToCount(kind, 1);
 	for (const [code, leftOutCount] of Object.entries(leftOut))
 		addToCount(findKind(code as ProblemCode, "warning"), leftOutCount);
 

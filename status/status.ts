@@ -90,7 +90,12 @@ export function buildStatus(facts: Facts, nowMs: number): ClusterStatus {
 	const isLossNamed = lost.length > 0 && facts.routes.length > 0;
 	const loss = isLossNamed ? { machines: describeLoss(lost), sites: describeSitesDown(lost, facts) } : undefined;
 
-	const status = summarize(problems, { leftOut: health.leftOut, unchecked: facts.unchecked, loss });
+	const status = summarize(problems, {
+		leftOut: health.leftOut,
+		worsened: health.worsened,
+		unchecked: facts.unchecked,
+		loss,
+	});
 	const canReadAgent = facts.node !== "";
 	return canReadAgent ? { ...status, Overview: buildOverview(facts, health.serviceCounts, nowMs) } : status;
 }
@@ -115,12 +120,13 @@ export function statusWithoutFacts({ code, text }: NoFacts, nowMs: number): Clus
 interface Context {
 	/** Counts, by code, the additional problems that are not in the list. */
 	readonly leftOut: ClusterStatus["Counts"];
+	readonly worsened?: ReadonlyMap<string, ProblemCode>;
 	readonly unchecked: readonly string[];
 	readonly loss?: Loss | undefined;
 }
 
 /** Builds the status from a list of problems. */
-function summarize(all: readonly Problem[], { leftOut, unchecked, loss }: Context): ClusterStatus {
+function summarize(all: readonly Problem[], { leftOut, worsened, unchecked, loss }: Context): ClusterStatus {
 	const isFailure = ({ Severity }: Problem) => Severity === "failure";
 	const sorted = all.toSorted(compareProblems);
 
@@ -130,7 +136,7 @@ function summarize(all: readonly Problem[], { leftOut, unchecked, loss }: Contex
 
 	return {
 		Status: all.length === 0 ? "ok" : statusWithProblems,
-		Headline: buildHeadline(all, { leftOut, isAllChecked: unchecked.length === 0, loss }),
+		Headline: buildHeadline(all, { leftOut, worsened, isAllChecked: unchecked.length === 0, loss }),
 		Problems: firstOfEachCode(sorted, problemsPerCodeMax),
 		Counts: countByCode(all, leftOut),
 		Unchecked: unchecked,

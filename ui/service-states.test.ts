@@ -31,6 +31,12 @@ const uiStates = {
 	healthy: "passing",
 };
 
+const summarize = (counts?: Partial<BriefServiceSummary>) =>
+	({
+		...{ Name: "api", Status: "passing", Reason: "", InstanceCount: 2, InstancesPassing: 2, InstancesUnchecked: 0 },
+		...{ InstancesCritical: 0, InstancesWarning: 0, InstancesMaintenance: 0, ...counts },
+	}) as BriefServiceSummary;
+
 it.each<[string, keyof typeof uiStates, Setup]>([
 	["passing checks", "healthy", {}],
 	["a route without a certificate", "healthy", { routes: [route("down", "certificate")] }],
@@ -54,12 +60,7 @@ it.each<[string, keyof typeof uiStates, Setup]>([
 	["a lost instance and starting ones", "DOWN", { counts: starting, lost }],
 ])("a service with %s is %s for both commands and the web UI", (_, state, setup) => {
 	const { counts, routes = [], tools = [], lost: lostServers = [] } = setup;
-	const summaries = [
-		{
-			...{ Name: "api", Status: "passing", Reason: "", InstanceCount: 2, InstancesPassing: 2, InstancesUnchecked: 0 },
-			...{ InstancesCritical: 0, InstancesWarning: 0, InstancesMaintenance: 0, ...counts },
-		} as BriefServiceSummary,
-	];
+	const summaries = [summarize(counts)];
 
 	const { Overview, Problems } = buildStatus({ ...healthy, summaries, routes, tools, lostServers }, 0);
 	expect(Overview?.Healthy.Services).toEqual({ Ready: state === "healthy" ? 1 : 0, Total: 1 });
@@ -69,4 +70,15 @@ it.each<[string, keyof typeof uiStates, Setup]>([
 	const lostInUi = findLostServers({ LostServers: lostServers } as never);
 	const shown = buildServiceStates(summaries, lostInUi, findFaults(routes, Problems));
 	expect(shown).toMatchObject([{ state: uiStates[state] }]);
+});
+
+it.each([
+	[{}, {}, "A route is down"],
+	[{ InstancesCritical: 2 }, {}, "2 services are down, and a route is down"],
+	[{ InstancesCritical: 2 }, paused(1), "2 services are down, and a route is down"],
+	[{}, { InstancesCritical: 1 }, "A service is down, and a route is down"],
+])("the headline counts a service whose route fails as the tiles do: %j, %j", (other, own, headline) => {
+	const summaries = [summarize({ Name: "other", ...other }), summarize(own)];
+	const routes = [route("down", "requests-failing")];
+	expect(buildStatus({ ...healthy, summaries, routes }, 0).Headline).toBe(headline);
 });

@@ -13,6 +13,8 @@ const intervalMs = 5_000;
  */
 const pauseFactor = 20;
 const intervalMsMax = 30_000;
+/** The fastest of this many computations determines the pause. */
+const recentCount = 3;
 
 interface Dependencies {
 	/**
@@ -35,6 +37,7 @@ interface Dependencies {
 export function countProblems({ computeStatus, hasWork, metrics, clock, activity, logger }: Dependencies): () => void {
 	let latest: ClusterStatus | undefined;
 	let isStopped = false;
+	let recentMs: readonly number[] = [];
 
 	// A gauge that returns NaN is omitted. Omit the codes that have no problems, because they would add a hundred series
 	// to each scrape.
@@ -51,7 +54,9 @@ export function countProblems({ computeStatus, hasWork, metrics, clock, activity
 		}
 
 		const elapsedMs = clock.monotonicMs() - startMs;
-		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * elapsedMs), intervalMsMax);
+		// One slow computation may only have waited for a busy machine, and a long pause would then hide an outage.
+		recentMs = [...recentMs, elapsedMs].slice(-recentCount);
+		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * Math.min(...recentMs)), intervalMsMax);
 		if (isStopped) return;
 
 		const maySleep = latest !== undefined && isSettled(latest) && !hasWork();

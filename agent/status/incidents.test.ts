@@ -98,6 +98,11 @@ describe("the record of incidents", () => {
 		expect(run(60, [balancer("m1", [])])).toEqual(["down 60 removed 120: no instance"]);
 	});
 
+	it("lists an outage that the leader notices only when it has lasted long", () => {
+		expect(leader().run(5, [balancer("m1", { ...vacant, Since: at(-35) })])).toEqual(["down -35: no instance"]);
+		expect(leader().run(5, [balancer("m1", { ...vacant, Since: at(-20) })])).toEqual([]);
+	});
+
 	it("dates a relapse from the first ejection, and an outage from its own start", () => {
 		const { run, problems } = leader();
 		run(15, [balancer("m1", ejected)]);

@@ -234,7 +234,9 @@ function buildIncident(
 
 /** Returns the write that records a new incident, or undefined if its problem has not lasted long enough yet. */
 function beginIncident(observed: Incident, history: RouteHistory, nowMs: number) {
-	const lastedMs = nowMs - (history.differsSinceMs ?? nowMs);
+	// A busy leader may notice an outage late, but the balancers have dated it.
+	const sinceMs = observed.State === "down" ? Date.parse(observed.Since) : history.differsSinceMs;
+	const lastedMs = nowMs - (sinceMs ?? nowMs);
 	if (!isDetectedFromTraffic(observed.Cause) && lastedMs < durationMsMin) return undefined;
 
 	const { ended } = history;

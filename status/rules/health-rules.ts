@@ -5,6 +5,7 @@ import { findFaults, listCrashes } from "../service-faults.ts";
 import {
 	buildServiceRows,
 	classifyService,
+	findDecisiveFault,
 	hasInstanceCounts,
 	isUserService,
 	type ServiceCounts,
@@ -28,6 +29,8 @@ interface HealthFindings {
 	readonly leftOut: ClusterStatus["Counts"];
 	/** The number of healthy services and of all services; null if that is unknown. */
 	readonly serviceCounts: StatusOverview["Healthy"]["Services"];
+	/** The services that a fault makes worse than their checks do, with the code of their real state. */
+	readonly worsened: ReadonlyMap<string, ProblemCode>;
 }
 
 /** Returns one problem for each service that is not healthy, including those that were lost with a server. */
@@ -37,7 +40,8 @@ export function findUnhealthyServices({
 	tools,
 	routes,
 }: Pick<Facts, "summaries" | "lostServers" | "tools" | "routes">): HealthFindings {
-	if (summaries === undefined || !hasInstanceCounts(summaries)) return { found: [], leftOut: {}, serviceCounts: null };
+	if (summaries === undefined || !hasInstanceCounts(summaries))
+		return { found: [], leftOut: {}, serviceCounts: null, worsened: new Map() };
 
 	const lost = "error" in lostServers ? [] : lostServers;
 	const servicesOnLostServers = new Set(lost.flatMap(({ Services }) => Services));
@@ -47,6 +51,7 @@ export function findUnhealthyServices({
 	const listed: ServiceCounts[] = [];
 	let unlistedCount = 0;
 	let healthyCount = 0;
+	const worsened = new Map<string, ProblemCode>();
 	const faults = findFaults(routes, listCrashes(tools));
 
 	for (const summary of withoutEndlessStarts(summaries, tools).filter(isUserService)) {
@@ -58,7 +63,9 @@ export function findUnhealthyServices({
 
 		// A fault keeps its service out of the healthy ones, but is reported for its route or container.
 		const circumstances = { faults: faults.get(summary.Name), hasLostInstances: wasOnLostServer };
-		if (classifyService(summary, circumstances) === "healthy") healthyCount++;
+		const realState = classifyService(summary, circumstances);
+		if (realState === "healthy") healthyCount++;
+		else if (findDecisiveFault(summary, circumstances)) worsened.set(summary.Name, codeByState[realState]);
 
 		const isProblemWithinLimit = state !== "healthy" && counts[state] <= problemsPerCodeMax;
 		if (wasOnLostServer || isProblemWithinLimit) {
@@ -74,6 +81,7 @@ export function findUnhealthyServices({
 		found: rows.flatMap(describeServiceProblem),
 		leftOut,
 		serviceCounts: { Ready: healthyCount, Total: rows.length + unlistedCount },
+		worsened,
 	};
 }
 

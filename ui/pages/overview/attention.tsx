@@ -8,7 +8,7 @@ import { Section } from "../../components/page.tsx";
 import { Reason, StateText } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { formatAge, formatTime, Time, withDrainTime } from "../../components/time.tsx";
-import type { State } from "../../health.ts";
+import { type State, severity } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import { stateOfProblem } from "../../situation.ts";
 import { capitalize } from "../../words.ts";
@@ -119,10 +119,12 @@ function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
 		.slice(0, at)
 		.filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
 
+	// A failing route can make the service worse than its own problem.
+	const state = stateOfProblem(problem);
 	return {
 		key: `${Code} ${Subject.Name} ${earlierDuplicates.length}`,
 		problem,
-		state: stateOfProblem(problem),
+		state: service !== undefined && severity[service.state] < severity[state] ? service.state : state,
 		health: service?.health ?? (IsHanging ? "Hangs" : capitalize(Code.replaceAll("-", " "))),
 		reason: service?.reason || problem.Reason,
 	};
