@@ -1,5 +1,5 @@
 /** Accesses the contents of values: elements, entries, fields, and the targets of pointers. */
-import { byteLength } from "./bytes.ts";
+import { byteLength, sortTexts } from "./bytes.ts";
 import { compareKeys } from "./map-order.ts";
 import { anyType, type GoType, type SliceType, stringType } from "./types.ts";
 import { type GoValue, goValue, rawOf, Typed } from "./values.ts";
@@ -86,8 +86,10 @@ export function mapEntries(value: GoValue): MapEntry[] {
 	const key = keyType(value);
 	const elem = elementType(value);
 	const entries: MapEntry[] = [];
-	if (raw instanceof Map) for (const entry of raw) entries.push([goValue(key, entry[0]), goValue(elem, entry[1])]);
-	else for (const [name, element] of Object.entries(raw)) entries.push([goValue(key, name), goValue(elem, element)]);
+	const add = (element: unknown, rawKey: unknown) => entries.push([goValue(key, rawKey), goValue(elem, element)]);
+
+	if (raw instanceof Map) raw.forEach(add);
+	else for (const name of Object.keys(raw)) add((raw as Readonly<Record<string, unknown>>)[name], name);
 	return entries;
 }
 
@@ -96,6 +98,12 @@ const insertedEntriesMax = 8;
 
 /** Returns the keys and elements of a map in the order in which Go prints and visits them. */
 export function sortedEntries(value: GoValue): MapEntry[] {
+	const raw = rawMap(value);
+	if (raw instanceof Map && raw.size > insertedEntriesMax && keyType(value) === stringType) {
+		const elem = elementType(value);
+		return sortTexts([...raw.keys()]).map((key) => [key, goValue(elem, raw.get(key))]);
+	}
+
 	const entries = mapEntries(value);
 	if (entries.length > insertedEntriesMax) return entries.sort(compareEntries);
 

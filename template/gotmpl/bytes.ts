@@ -209,6 +209,11 @@ export function compareTexts(left: string, right: string): number {
 	return left.length - right.length;
 }
 
+/** Sorts strings in place by their bytes. The default order is faster, and is the same below the surrogates. */
+export function sortTexts(texts: string[]): string[] {
+	return texts.some((text) => /[\ud800-\uffff]/.test(text)) ? texts.sort(compareTexts) : texts.sort();
+}
+
 function compareBytes(left: Uint8Array, right: Uint8Array): number {
 	const common = Math.min(left.length, right.length);
 	for (let i = 0; i < common; i++) {

@@ -152,6 +152,22 @@ describe("an execution in slices", () => {
 	});
 });
 
+it("visits the keys of a map of any size in the order of their bytes", () => {
+	const template = parse({ name: "t", text: "{{range $key, $_ := .}}{{$key}},{{end}}" });
+	const key = (letters: string) => fc.string({ unit: fc.constantFrom(...letters), maxLength: 3 });
+
+	fc.assert(
+		fc.property(
+			fc.oneof(...["aB1é", "a\uffee😀"].map((letters) => fc.uniqueArray(key(letters), { maxLength: 20, size: "max" }))),
+			(keys) => {
+				const expected = keys.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+				const data = new Map(keys.map((each) => [each, 0]));
+				expect(template.execute({ data })).toBe(expected.map((each) => `${each},`).join(""));
+			},
+		),
+	);
+});
+
 describe("limits", () => {
 	it.each([
 		["{{range 1000000}}{{end}}", { steps: 1000 }, 'execution takes more than 1000 steps (limit "steps")'],
