@@ -30,7 +30,7 @@ it.each([
 		);
 		const text = lines.join("\n") + ending;
 		expect(text.length).toBeGreaterThan(65_536);
-		const whole = regexMatches(`(?m)${expression}`, text).length;
+		const whole = [...regexMatches(`(?m)${expression}`, text)].length;
 		expect(await countMatches(expression, text, Number.POSITIVE_INFINITY, () => Promise.resolve())).toBe(whole);
 		expect(await countMatches(expression, text, 5, () => Promise.resolve())).toBe(Math.min(5, whole));
 	}

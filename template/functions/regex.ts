@@ -55,24 +55,24 @@ interface RegexMatch {
 }
 
 /**
- * Returns all matches as Go's `FindAll` does: an empty match directly after another match is left out. A negative
+ * Yields all matches as Go's `FindAll` does: an empty match directly after another match is left out. A negative
  * `limit` means no limit.
  */
-export function regexMatches(expression: string, text: string, limit = -1): readonly RegexMatch[] {
+export function* regexMatches(expression: string, text: string, limit = -1): Generator<RegexMatch> {
 	const matcher = compileRegex(expression).matcher(text);
-	const matches: RegexMatch[] = [];
+	let count = 0;
 	let previousEnd = -1;
 
-	while ((limit < 0 || matches.length < limit) && matcher.find()) {
+	while ((limit < 0 || count < limit) && matcher.find()) {
 		const start = matcher.start();
 		const end = matcher.end();
 		if (start === end && start === previousEnd) continue;
 		previousEnd = end;
 		const groups: (string | undefined)[] = [];
 		for (let group = 0; group <= matcher.groupCount(); group++) groups.push(matcher.group(group) ?? undefined);
-		matches.push({ start, end, groups });
+		count++;
+		yield { start, end, groups };
 	}
-	return matches;
 }
 
 /** The number of matches to count between two calls to `yieldToOthers`. */

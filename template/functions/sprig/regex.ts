@@ -8,13 +8,13 @@ const match = goFunc("func(string, string) (bool, error)", (expression: string, 
 
 const find = goFunc(
 	"func(string, string) (string, error)",
-	(expression: string, text: string) => regexMatches(expression, text, 1)[0]?.groups[0] ?? "",
+	(expression: string, text: string) => [...regexMatches(expression, text, 1)][0]?.groups[0] ?? "",
 );
 
 const findAll = goFunc(
 	"func(string, string, int) ([]string, error)",
 	(expression: string, text: string, limit: number) =>
-		orNil(regexMatches(expression, text, limit).map(({ groups }) => groups[0] ?? "")),
+		orNil(Array.from(regexMatches(expression, text, limit), ({ groups }) => groups[0] ?? "")),
 );
 
 const replaceAll = goFunc(
