@@ -68,7 +68,11 @@ function jsonToGoValue(value: unknown, level: number): GoValue {
 	}
 	if (typeof value !== "object" || value === null) return value as boolean | null;
 	if (level >= valueDepthMax) throw tooDeepError();
-	if (Array.isArray(value)) return value.map((item) => jsonToGoValue(item, level + 1));
+	if (Array.isArray(value)) {
+		// `map` would return another kind of array once it is optimized, and V8 would then compile all readers again.
+		for (let at = 0; at < value.length; at++) value[at] = jsonToGoValue(value[at], level + 1);
+		return value;
+	}
 
 	const map = new Map<string, GoValue>();
 	for (const key of Object.keys(value))
@@ -104,7 +108,8 @@ function formatJson(value: GoValue, style: JsonStyle, level: number): string {
 	if (type.kind === "slice" && type.elem === uint8Type) return `"${Buffer.from(rawBytes(value)).toString("base64")}"`;
 	if ((type.kind === "slice" || type.kind === "map") && raw === undefined) return "null";
 	if (type.kind === "slice") {
-		const items = (sliceElements(value) ?? []).map((element) => formatJson(element, style, level + 1));
+		const items: string[] = [];
+		for (const element of sliceElements(value) ?? []) items.push(formatJson(element, style, level + 1));
 		return formatContainer("[", "]", items, style, level);
 	}
 
@@ -142,7 +147,9 @@ function formatMembers(value: GoValue, style: JsonStyle, level: number): string[
 
 	// Go sorts integer keys as strings.
 	if (type.key.kind !== "string") entries.sort((a, b) => compareUtf8(keyText(a[0]), keyText(b[0])));
-	return entries.map((entry) => member(keyText(entry[0]), entry[1]));
+	const members: string[] = [];
+	for (const entry of entries) members.push(member(keyText(entry[0]), entry[1]));
+	return members;
 }
 
 function keyText(key: GoValue): string {

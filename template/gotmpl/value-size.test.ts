@@ -41,9 +41,9 @@ it("refuses a map that contains itself", () => {
 it("measures a large list once, however often it is used", () => {
 	let walks = 0;
 	const shared = Object.assign(copies(100, 0), {
-		values() {
+		forEach(visit: (item: unknown) => void) {
 			walks++;
-			return copies(100, 0).values();
+			copies(100, 0).forEach(visit);
 		},
 	});
 	walkable(copies(50, shared) as never);

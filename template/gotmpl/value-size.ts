@@ -20,7 +20,8 @@ export function tooDeepError(): ValueLimitError {
 }
 
 interface Size {
-	values: number;
+	/** A whole number, because V8 discards its optimized code when a field first gets a fraction. */
+	characters: number;
 	depth: number;
 }
 
@@ -29,32 +30,34 @@ interface Size {
  * even for a list that has doubled itself many times, because each large list or map is measured once.
  */
 export function walkable<Value extends GoValue>(value: Value): Value {
-	if (typeof value === "object" && value !== null) measure(value, 0, { values: 0, depth: 0 }, new Map());
+	if (typeof value === "object" && value !== null) measure(value, 0, { characters: 0, depth: 0 }, new Map());
 	return value;
 }
 
 /** Measures a value at a level, and adds its size to `total`, which is the size of the list or map that contains it. */
 function measure(value: unknown, level: number, total: Size, known: Map<object, Size>): void {
 	const raw = value instanceof Typed ? value.raw : value;
-	if (typeof raw === "string") total.values += 1 + raw.length / charactersPerValue;
-	else if (typeof raw !== "object" || raw === null) total.values++;
-	else if (!Array.isArray(raw) && !(raw instanceof Map)) total.values += recordValues;
+	if (typeof raw === "string") total.characters += charactersPerValue + raw.length;
+	else if (typeof raw !== "object" || raw === null) total.characters += charactersPerValue;
+	else if (!Array.isArray(raw) && !(raw instanceof Map)) total.characters += recordValues * charactersPerValue;
 	else {
-		const size = known.get(raw) ?? measureItems(raw.values(), level, known);
-		if (size.values > remeasuredValuesMax) known.set(raw, size);
+		const size = known.get(raw) ?? measureItems(raw, level, known);
+		if (size.characters > remeasuredValuesMax * charactersPerValue) known.set(raw, size);
 		if (level + size.depth > valueDepthMax) throw tooDeepError();
-		total.values += size.values;
+		total.characters += size.characters;
 		total.depth = Math.max(total.depth, size.depth + 1);
 	}
 
-	if (level > 0 && total.values > valuesMax)
+	if (level > 0 && total.characters > valuesMax * charactersPerValue)
 		throw new ValueLimitError(`the value has more than ${valuesMax} parts (limit "values")`);
 }
 
-function measureItems(items: Iterable<unknown>, level: number, known: Map<object, Size>): Size {
+function measureItems(items: unknown[] | Map<unknown, unknown>, level: number, known: Map<object, Size>): Size {
 	if (level >= valueDepthMax) throw tooDeepError();
 
-	const size = { values: 1, depth: 1 };
-	for (const item of items) measure(item, level + 1, size, known);
+	const size = { characters: charactersPerValue, depth: 1 };
+	items.forEach((item: unknown) => {
+		measure(item, level + 1, size, known);
+	});
 	return size;
 }
