@@ -65,8 +65,8 @@ const hasName = true;
 const hasNoName = false;
 
 /**
- * Creates a type, which is its own `underlying` type unless `shape` has one. Types of all kinds have the same properties
- * in the same order, because V8 reads a property several times faster if it meets only one layout.
+ * Creates a type, which is its own `underlying` type unless `shape` has one. Types of all kinds have the same
+ * properties in the same order, because V8 reads a property faster if it meets only one layout.
  */
 function makeType<T extends GoType>(text: string, named: boolean, shape: Shape<T> & Partial<TypeBase>): T {
 	const all = shape as Readonly<Record<string, unknown>>;
