@@ -45,6 +45,10 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 			kind: "bool",
 			usage: "Accept a different CA for the new servers' certificates; all agents must trust both CAs",
 		},
+		"writes-paused": {
+			kind: "bool",
+			usage: "Confirm that no program writes during the migration; needed if there is only one old server",
+		},
 		stop: {
 			kind: "string",
 			usage:
@@ -81,7 +85,7 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 					const oldFollowers = from.servers.filter(({ Node }) => Node !== from.node);
 					const { leftOut, unusable } = await findLosses(fromClient, { from, to });
 					const findings = [
-						...findObstacles(from, to, leftOut),
+						...findObstacles(from, to, leftOut, { areWritesPaused: values["writes-paused"] === true }),
 						...unusable.map(({ code, text, advice }) => warning(code, text, advice)),
 						...unreachableServerWarnings(oldFollowers, await findReachableServers({ portState }, oldFollowers)),
 					];

@@ -65,7 +65,7 @@ describe("obstacles of a move", () => {
 		[{ to: { servers: [server("OLD-2", true), server("b"), server("c")] } }, ["NAMES_TAKEN"]],
 		[{ to: { servers: [server("a"), server("b"), server("c")] } }, ["NEW_LEADER_MISSING"]],
 		[{ to: { servers: [server("a", true)] } }, ["FEWER_SERVERS?"]],
-		[{ from: { servers: [server("old-1", true)] } }, ["ONE_OLD_SERVER?"]],
+		[{ from: { servers: [server("old-1", true)] } }, ["ONE_OLD_SERVER"]],
 	] as const)("%j: %j", (changed, expected) => {
 		expect(codes(changed)).toEqual(expected);
 	});
@@ -74,4 +74,9 @@ describe("obstacles of a move", () => {
 		expect(codes({}, [["Peering", 2]])).toEqual(["CONTENT_LEFT_OUT?"]);
 		expect(codes({}, [["kv-revision", 1]])).toEqual([]);
 	});
+});
+
+it("accepts a single old server once the user has paused its writers", () => {
+	const single = { ...from, servers: [server("old-1", true)] };
+	expect(findObstacles(single, to, new Map(), { areWritesPaused: true })).toEqual([]);
 });

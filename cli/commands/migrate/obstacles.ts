@@ -16,10 +16,15 @@ const harmlessKinds: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revis
  * Returns everything that prevents or endangers the migration from the old servers (`from`) to the new ones (`to`). The
  * migration must not start while any finding is critical.
  */
-export function findObstacles(from: Side, to: Side, omitted: OmittedRecords): readonly Finding[] {
+export function findObstacles(
+	from: Side,
+	to: Side,
+	omitted: OmittedRecords,
+	{ areWritesPaused = false } = {},
+): readonly Finding[] {
 	return [
 		...settingsObstacles(from, to),
-		...oldServerObstacles(from),
+		...oldServerObstacles(from, areWritesPaused),
 		...newServerObstacles(from, to),
 		...serverCountWarnings(from, to),
 		...contentObstacles(from, to, omitted),
@@ -66,13 +71,18 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 }
 
 /** Checks that the old servers can hand over their latest state and be stopped safely. */
-function* oldServerObstacles(from: Side): Generator<Finding> {
+function* oldServerObstacles(from: Side, areWritesPaused: boolean): Generator<Finding> {
 	if (!from.isLeader) {
 		const leader = from.servers.find(({ Leader }) => Leader);
 		const text = `${from.node} is not the leader of the old servers, so it may be missing the latest writes`;
 		const leaderHint = leader === undefined ? "" : `: ${leader.Node} (${parseHost(leader.Address)})`;
 		const advice = `pass the leader's HTTP address with -from${leaderHint}`;
 		yield critical("OLD_LEADER_NEEDED", text, advice);
+	}
+
+	if (from.servers.length === 1 && !areWritesPaused) {
+		const text = "a single old server accepts writes until it stops, and those that follow the copy would be lost";
+		yield critical("ONE_OLD_SERVER", text, "pause the programs that write, and add -writes-paused");
 	}
 
 	if (from.isOnEtcd) {
@@ -142,12 +152,6 @@ function* serverCountWarnings(from: Side, to: Side): Generator<Finding> {
 			text,
 			"start more servers, now or afterwards; three servers can survive the loss of one",
 		);
-	}
-
-	if (from.servers.length === 1) {
-		const text =
-			"with only one old server, writes cannot be stopped before the snapshot, so the last few writes may be lost";
-		yield warning("ONE_OLD_SERVER", text, "pause the programs that write");
 	}
 }
 
