@@ -23,7 +23,8 @@ it.each([
 		units: [{ members: [] }],
 		client: {},
 		haproxy: { problem() {} },
-		health: { restarts: () => 0, listFailing: () => [] },
+		health: { restarts: () => 0, listFailing: () => [], hasDenial: () => false },
+		nginx: { problem() {} },
 		watches: { size: () => 0 },
 	};
 	const config = loadConfigText(text, "test");
