@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { expectScript, readBlocks } from "./pages.ts";
 
 // Runs the blocks marked `sh` of each page as one script, with an agent that uses the default ports.
@@ -8,11 +9,12 @@ import { expectScript, readBlocks } from "./pages.ts";
 /** test/examples/prometheus-secure.test.ts runs the commands of this page. */
 const testedElsewhere = ["docs/reference/metrics.md"];
 
+const [server, client] = [newHost(), newHost()];
 /** The page's commands end by writing the files for TLS. This starts agents with them, and writes keys. */
 const useTlsFiles = `
-disco agent -node=s1 -server -bootstrap -bind=127.0.1.1 -client=127.0.1.1 -data-dir=s1 -config-file=server.hcl >s1.log 2>&1 &
-disco agent -node=c1 -bind=127.0.1.2 -client=127.0.1.2 -data-dir=c1 -retry-join=127.0.1.1 -config-file=client.hcl >c1.log 2>&1 &
-soon disco kv put -http-addr=127.0.1.2:8500 hello world
+disco agent -node=s1 -server -bootstrap -bind=${server} -client=${server} -data-dir=s1 -config-file=server.hcl >s1.log 2>&1 &
+disco agent -node=c1 -bind=${client} -client=${client} -data-dir=c1 -retry-join=${server} -config-file=client.hcl >c1.log 2>&1 &
+soon disco kv put -http-addr=${client}:8500 hello world
 
 disco agent -dev -config-file=https.hcl -serf-lan-port=9301 -server-port=9300 -serf-wan-port=-1 -dns-port=-1 >https.log 2>&1 &
 soon disco kv put -http-addr=https://127.0.0.1:8501 -ca-file=consul-agent-ca.pem \\
