@@ -208,6 +208,9 @@ it.each([
 	[`node_meta { ${"x".repeat(129)} = "a" }`, "longer than 128"],
 	['node_meta { consul-version = "1" }', "reserved"],
 	['ui_config { content_path = "/a<b/" }', "content_path"],
+	[auditSink('path = "a", mode = "rw"'), "not a file mode"],
+	[`node_name = "${"x".repeat(129)}"`, "node_name"],
+	['kv_history { a = "10001" }', "number of revisions"],
 	["log_rotate_bytes = -1", "is negative"],
 ])("the setting %# is refused", (hcl, reason) => {
 	expect(() => load(`log_file = "a.log"\n${hcl}`)).toThrow(reason);

@@ -169,3 +169,11 @@ it("lists sessions with their locks and the time of their end", async () => {
 	await session.renew(id, write);
 	expect((await found()).get(id)?.expiresMs).toBe(expiresMs + 10_000);
 });
+
+it("only the leader ends a session whose TTL has passed", async () => {
+	const { endpoints, clock } = await startServer({ leadership: { isLeader: () => false, observe() {} } });
+	await endpoints.catalog.register(registration("a"), write);
+	const timersBefore = clock.pendingCount;
+	await endpoints.session.create({ ...wanted, ttl: "10s", nodeChecks: [] }, write);
+	expect(clock.pendingCount).toBe(timersBefore);
+});

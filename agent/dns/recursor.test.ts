@@ -144,7 +144,7 @@ describe("relay", () => {
 		}
 	});
 
-	it("passes over replies with another id or another question", async () => {
+	it("passes over its own question, and replies with another id or another question", async () => {
 		const server = await upstream((query) => {
 			const wrongId = reply(query, [address("192.0.2.66")]);
 			wrongId.writeUInt16BE(query.readUInt16BE(0) ^ 1, 0);
@@ -154,7 +154,7 @@ describe("relay", () => {
 				questions: [{ type: "A", name: "www.exomple.test" }],
 				answers: [address("192.0.2.67")],
 			});
-			return [wrongId, otherName, Buffer.from([1, 2, 3]), reply(query, [address("198.51.100.7")])];
+			return [query, wrongId, otherName, Buffer.from([1, 2, 3]), reply(query, [address("198.51.100.7")])];
 		});
 		expect(await relayed([server])).toMatchObject({ answers: [{ data: "198.51.100.7" }] });
 	});

@@ -112,6 +112,7 @@ it("a snapshot under another snapshot's name is not used", async () => {
 
 it.each([
 	["{}", "not a list"],
+	['[{"id": "a", "address": "a:1", "non_voter": "false"}]', "as true or false"],
 	['[{"id": "a", "address": "a:1"}]', "no log to recover"],
 ])("peers.json with %s does not recover an empty server", async (text, reason) => {
 	const options = { dir, disk: { read: async () => Buffer.from(text) } } as never;

@@ -796,3 +796,13 @@ describe("a server that restarts without a quorum", () => {
 		},
 	);
 });
+
+it("the proposals that wait for a quorum are limited", async () => {
+	const servers = new Servers();
+	const log = await servers.cluster(["a", "b"]);
+	const proposals = Array.from({ length: 70 }, () => new Uint8Array(1024 ** 2)).map((data) =>
+		log.propose(data).catch((error: unknown) => error),
+	);
+	await log.close();
+	expect(await proposals.at(-1)).toMatchObject({ code: "LOG_BUSY" });
+});

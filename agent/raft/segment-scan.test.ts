@@ -28,3 +28,9 @@ test("a header with a wrong checksum or a newer format is refused, and a torn on
 	newer.writeUInt32BE(crc32(newer.subarray(0, 24)), 24);
 	expect(() => scan(newer)).toThrow("200");
 });
+
+test("a damaged end counts as torn only in the last segment", () => {
+	const torn = segment(1, 1).subarray(0, -1);
+	expect(scan(torn).entries).toHaveLength(1);
+	expect(() => scanSegment(torn, { path: "log", firstIndex: 5, last: false })).toThrow("entry 6 is damaged");
+});

@@ -14,7 +14,7 @@ async function withSnapshot() {
 	return disk;
 }
 
-test("a snapshot with a changed byte, a missing end or a missing piece is never read", async () => {
+test("a snapshot with a changed byte, a missing end, or a missing or misplaced piece is never read", async () => {
 	const disk = await withSnapshot();
 	expect(await readSnapshot(disk, "raft/s")).toEqual({ head, pieces: [first, second] });
 
@@ -22,7 +22,13 @@ test("a snapshot with a changed byte, a missing end or a missing piece is never 
 	const changed = Array.from(whole, (byte, at) => whole.with(at, byte ^ 1));
 	const shortened = Array.from(whole, (_, at) => whole.slice(0, at));
 	const withoutFirstPiece = Uint8Array.of(...whole.subarray(0, 32), ...whole.subarray(42));
-	for (const damaged of [...changed, ...shortened, withoutFirstPiece]) {
+	const swapped = Uint8Array.of(
+		...whole.subarray(0, 32),
+		...whole.subarray(42, 52),
+		...whole.subarray(32, 42),
+		...whole.subarray(52),
+	);
+	for (const damaged of [...changed, ...shortened, withoutFirstPiece, swapped]) {
 		await disk.writeAtomic("raft/s", damaged);
 		await expect(readSnapshot(disk, "raft/s")).rejects.toMatchObject({ code: "LOG_CORRUPT" });
 	}

@@ -109,3 +109,9 @@ test("a node's name cannot lead out of the directory", async () => {
 	const { path } = await openBackupDirectory(dir, "../s1").add(emptyStateAt(1), 1);
 	expect(path).toBe(join(dir, `.._${nameAt(1)}`));
 });
+
+test("files whose names only resemble a backup's are not backups", async () => {
+	for (const name of ["s1-old-19700101T010000Z.snap", `${nameAt(1)}.bak`, `${nameAt(1)} `])
+		writeFileSync(join(dir, name), "");
+	expect(await openBackupDirectory(dir, "s1").list()).toEqual([]);
+});

@@ -156,3 +156,31 @@ it.each([
 		expect(await result).toBe(expected);
 	},
 );
+
+it("a site that has stopped converting is let go immediately, although it wrote a moment ago", async () => {
+	let exitCode = 1;
+	const engine = { startCommand: async () => async () => exitCode };
+	const { writes, container, clock } = watch({ writesAt: [59], target: site, engine });
+	const mustKeepRunning = async () =>
+		(await Promise.all([writes.mustKeepRunning([container]), clock.advanceAsync(500)]))[0];
+	expect(await mustKeepRunning()).toBe(true);
+	exitCode = 0;
+	expect(await mustKeepRunning()).toBe(false);
+});
+
+it("a site that has restarted since it was listed is not converting", async () => {
+	const host = { containers: async (): Promise<object[]> => [{ ...container, RestartCount: 1 }] };
+	const { writes, container } = watch({ writesAt: [59], target: site, host });
+	expect(await writes.mustKeepRunning([container])).toBe(false);
+});
+
+it.each([
+	["a container of ten seconds is not waited for", 10, 0],
+	["the wait for a first write has a limit", -3_600, 11],
+])("%s", async (_, ageSeconds, seconds) => {
+	const { writes, container, clock } = watch({ writesAt: [], ageSeconds });
+	const ended = writes.awaitFirstWrite([container]).then(() => clock.monotonicMs());
+	await clock.advanceAsync(0);
+	await clock.advanceAsync(20_000);
+	expect(Math.round((await ended) / 1_000)).toBe(seconds);
+});

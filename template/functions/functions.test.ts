@@ -396,3 +396,7 @@ describe("API functions", () => {
 		]);
 	});
 });
+
+it("a list of numbers has a limited length", async () => {
+	await expect(render("{{ sprig_until 20000000 | len }}")).rejects.toThrow("too long");
+});

@@ -154,3 +154,11 @@ test.each([
 	for (const [, listener] of vi.mocked(addEventListener).mock.calls) (listener as () => void)();
 	expect([page.hasLoginEnded.value, (await loadPage()).wasTokenRejected]).toEqual([ends, false]);
 });
+
+test("a hidden secret is not offered as the secret, and other text is not sent as a token", async () => {
+	const [{ readSecret }, { readToken }] = [await import("./access.ts"), await import("./login.ts")];
+	const requests = stubAgent(() => ({ SecretID: "<hidden>" }));
+	await expect(readToken("“secret”")).rejects.toThrow("no token has");
+	expect(requests).toEqual([]);
+	await expect(readSecret("a")).rejects.toThrow("acl:write");
+});

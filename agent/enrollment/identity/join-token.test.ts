@@ -36,3 +36,10 @@ it("is refused after any change of a character", () => {
 		expect(() => decodeJoinToken(part)).toThrow(/join token/);
 	}
 });
+
+it.each([
+	["another text", "hello", "does not begin with"],
+	["a token with other characters", `${encodeJoinToken(token)}=`, "characters other than"],
+])("%s is not a join token", (_, text, reason) => {
+	expect(() => decodeJoinToken(text)).toThrow(reason);
+});

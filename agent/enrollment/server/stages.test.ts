@@ -137,3 +137,12 @@ it("changes nothing in clusters that were secure from the start, or with older s
 	await older.follow();
 	await expect(older.change("next")).rejects.toMatchObject({ code: "SERVERS_OUTDATED" });
 });
+
+it("of two changes of the stage that begin together, one is refused", async () => {
+	const { enrollment } = await start("offered");
+	const change = () => enrollment.changeStage({ direction: "next", isForced: true }, write);
+	expect(await Promise.allSettled([change(), change()])).toMatchObject([
+		{ status: "fulfilled" },
+		{ reason: { code: "STAGE_REFUSED" } },
+	]);
+});

@@ -116,6 +116,14 @@ describe("a member", () => {
 	const statusOf = (name: string) => swim.members.list.get(name)?.status;
 	const incarnationOf = (name: string) => swim.members.list.get(name)?.incarnation;
 
+	it("does not take up a member with an oversized name or without an address", () => {
+		tell(
+			aliveOf("x".repeat(600), 1),
+			message(alive, messageType.alive, { Node: "peer", Incarnation: 1, Vsn: versions }),
+		);
+		expect(events).toEqual([]);
+	});
+
 	it("takes up who says it is alive, once; newer words override older ones", () => {
 		tell(aliveOf("peer", 2), aliveOf("peer", 2), aliveOf("peer", 1, { meta: 5 }));
 		expect(events).toEqual(["join peer"]);

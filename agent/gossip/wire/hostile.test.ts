@@ -3,10 +3,11 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import { encode } from "../../../lib/msgpack/index.ts";
-import { compressMessage, type Framing, makeCompound, withCrc } from "./framing.ts";
+import { decrypt } from "./encryption.ts";
+import { compressMessage, type Framing, labelHeader, makeCompound, skipLabel, withCrc } from "./framing.ts";
 import { Keyring } from "./keyring.ts";
 import { compress, decompress } from "./lzw.ts";
-import { compressed, messageType, pushPullHeader } from "./messages.ts";
+import { compressed, messageType, pushPullHeader, userMessageHeader } from "./messages.ts";
 import { decodePacket, encodePacket } from "./packet.ts";
 import { encodeStream, StreamReader } from "./stream.ts";
 
@@ -159,4 +160,19 @@ it("a stream with another key is refused, and one in pieces is read once it is c
 
 it("a stream has a limited size", () => {
 	expect(() => new StreamReader(framing).push(new Uint8Array(21 * 1024 ** 2))).toThrow("the stream exceeds");
+});
+
+it("a packet with another pool's label, an unknown version of the encryption or no content is refused", () => {
+	expect(() => skipLabel(labelHeader("other"), "owner")).toThrow("another pool");
+	expect(() => decodePacket(makeCompound([new Uint8Array()]), framing)).toThrow("empty message");
+
+	const keyring = new Keyring(key);
+	const sealed = encodePacket([Uint8Array.of(messageType.nack, 0x80)], { ...framing, keyring }, { crc: false });
+	expect(decrypt(sealed, keyring, new Uint8Array())).toBeDefined();
+	expect(decrypt(sealed.with(0, 2), keyring, new Uint8Array())).toBeUndefined();
+});
+
+it("a stream does not wait for an oversized message", () => {
+	const header = encode(userMessageHeader, { UserMsgLen: 2 ** 30 }, messageType.user);
+	expect(() => new StreamReader(framing).push(header)).toThrow("invalid user message length");
 });

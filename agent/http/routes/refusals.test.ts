@@ -34,11 +34,20 @@ test.each([
 	["PUT", "txn", Array.from({ length: 1_000 }, () => ({ KV: { Verb: "get", Key: "a" } })), "too many operations"],
 	["PUT", "txn", [{ Node: { Verb: "set", Node: {} } }], "Must provide node"],
 	["PUT", "txn", [{ Service: { Verb: "set", Node: "n1", Service: { ID: "a" } } }], "Must provide service name"],
+	["GET", `disco/keys/?search=${"x".repeat(201)}`, undefined, "at most 200"],
+	[
+		"GET",
+		`disco/instances?${Array.from({ length: 65 }, (_, at) => `service=s${at}`).join("&")}`,
+		undefined,
+		"at most 64",
+	],
+	["POST", "operator/raft/transfer-leader?id=a", undefined, "was not found"],
+	["PUT", "kv/a?release=", undefined, "missing session"],
 	["GET", "snapshot?format=zip", undefined, "Invalid format"],
 	["GET", "kv/a?cached&consistent", undefined, "conflicting"],
 	["GET", "health/service/web?passing=maybe", undefined, "?passing"],
 	["PUT", "agent/maintenance?enable=maybe", undefined, "Invalid value for enable"],
-])("%s /v1/%s is refused (%#)", async (method, path, body, reason) => {
+])("the %s request %# is refused", async (method, path, body, reason) => {
 	const [{ endpoints }, { enrollment }] = [await startAclServer(), await startCluster()];
 	const { base } = await agent({}, { endpoints: openToAll({ ...endpoints, enrollment }) });
 	const response = await fetch(`${base}/v1/${path}`, { method, body: JSON.stringify(body) });

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { FakeClock, FakeNetwork, fakeRandom, settle } from "../../../lib/env/testing/index.ts";
 import { DiscoError, type ErrorCode } from "../../../lib/errors.ts";
 import { startServer } from "../../datacenter/testing/test-server.ts";
@@ -59,4 +59,34 @@ it.each<[ErrorCode, string]>([
 	const { kv } = routeToLeader({ ownEndpoints, leader, isLeader: () => false, hold, clock });
 	const options = { datacenter: "", token: "new", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 	expect(await kv.get("a", options).catch((error: DiscoError) => error.code)).toBe(expected);
+});
+
+/** Returns endpoints whose own server handles each call with `own`, and which retry once. */
+function routed(isLeader: boolean, own: () => Promise<unknown>) {
+	const family = (handle: () => Promise<unknown>) => ({ kv: { get: handle, write: handle } });
+	const hold = { run: (attempt: () => Promise<unknown>) => attempt() };
+	const deps = {
+		ownEndpoints: family(own),
+		leader: family(async () => "leader"),
+		isLeader: () => isLeader,
+		hold,
+		clock: new FakeClock(),
+	};
+	return routeToLeader(deps as never) as unknown as {
+		kv: Record<"get" | "write", (key: string, options: object) => Promise<unknown>>;
+	};
+}
+
+it("a write that may have been committed is not sent again", async () => {
+	const own = vi.fn(() => Promise.reject(new DiscoError("LEADERSHIP_LOST", "the outcome is unknown")));
+	await expect(routed(true, own).kv.write("a", {})).rejects.toThrow("unknown");
+	expect(own).toHaveBeenCalledOnce();
+});
+
+it.each([
+	[{ consistency: "default" }, "leader"],
+	[{ consistency: "stale", maxStaleMs: 10 }, "leader"],
+	[{ consistency: "stale", maxStaleMs: 1_000 }, { lastContactMs: 100 }],
+])("a follower answers a read with %j only if it is recent enough", async (options, reply) => {
+	expect(await routed(false, async () => ({ lastContactMs: 100 })).kv.get("a", options)).toEqual(reply);
 });

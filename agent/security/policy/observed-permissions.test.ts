@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { createPermissionsObserver } from "./observed-permissions.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { compilePermissions } from "./permissions.ts";
+import { quoteHcl } from "./rule.ts";
 import { UseLog } from "./use-log.ts";
 
 const read = (resource: "key" | "acl") => ({ resource, access: "read" }) as const;
@@ -82,4 +83,14 @@ it("records a use again after a minute, even if the response was shared", () => 
 	]);
 
 	expect(leader.list()[0]?.uses[0]?.ages).toEqual([80, 20]);
+});
+
+it("counting the uses of permissions allows nothing more", () => {
+	const permissions = compilePermissions([], "deny");
+	const observed = createPermissionsObserver(new UseLog())({ accessorId: "a", permissions });
+	expect(observed.permissions.allowsTree("")).toBe(false);
+});
+
+it("a name cannot end the quotes of a rule", () => {
+	expect(quoteHcl('a" \\')).toBe('"a\\" \\\\"');
 });

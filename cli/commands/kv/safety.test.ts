@@ -1,5 +1,8 @@
-import { expect, it, vi } from "vitest";
+import { afterAll, expect, it, vi } from "vitest";
 import { openTerminal, refusal, success } from "../../testing/terminal.ts";
+
+// The next file may create a temporary directory while it loads.
+afterAll(() => vi.unstubAllEnvs());
 
 async function withKeys() {
 	const terminal = await openTerminal();

@@ -1,9 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { expect, it, vi } from "vitest";
+import { afterAll, expect, it, vi } from "vitest";
 import { scratchDir } from "../../../test/support/scratch.ts";
 import { Failure, inTurn, runScripted, type Script } from "../../testing/scripted-agent.ts";
 import { snapshotFile } from "../../testing/snapshot-file.ts";
 import { snapshotRestore } from "./restore.ts";
+
+// The next file may create a temporary directory while it loads.
+afterAll(() => vi.unstubAllEnvs());
 
 const [backup, current] = [snapshotFile(1), snapshotFile(2)];
 const denied = new Failure(403);

@@ -1,9 +1,12 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { FakeClock } from "../../../../lib/env/testing/index.ts";
+import { silentLogger } from "../../../../lib/log/index.ts";
 import { testCa } from "../../../../lib/x509/testing/test-ca.ts";
 import { scratchDir } from "../../../../test/support/scratch.ts";
 import { signerFromExistingCa } from "../../identity/first-identity.ts";
 import { parseIdentity, readIdentity } from "../../identity/identity.ts";
 import { encodeJoinToken } from "../../identity/join-token.ts";
+import { handLeadershipToSigner } from "./hand-leadership-to-signer.ts";
 import { joinCluster } from "./join-cluster.ts";
 import { secureCluster } from "./secure-cluster.ts";
 
@@ -79,4 +82,17 @@ test.each([
 ])("%s is not secured", async (_, server, reason) => {
 	const parts = { active: { current: () => ({ config: { dataDir: "/data" } }) }, server } as never;
 	await expect(secureCluster({} as never, parts)).rejects.toThrow(reason);
+});
+
+test.each([
+	[true, false, 1],
+	[true, true, 0],
+	[false, false, 0],
+])("only a leader (%s) without the CA's key (%s) hands its leadership over", (isLeader, hasKey, count) => {
+	const transfer = vi.fn(async () => {});
+	const enrollment = { get: () => ({ value: { stage: "joined" } }), admissions: () => [{ kind: "server" }] };
+	const leadership = { isLeader: () => isLeader, observe: (changed: () => void) => changed() };
+	const parts = { store: { enrollment }, leadership, hasKey: () => hasKey, isAlive: () => true, transfer };
+	handLeadershipToSigner({ ...parts, clock: new FakeClock(), logger: silentLogger } as never);
+	expect(transfer).toHaveBeenCalledTimes(count);
 });

@@ -278,3 +278,8 @@ test("a minimum of TLS 1.3 is not dropped silently", async () => {
 	const planned = await plan("tls: { options: { default: { minVersion: VersionTLS13 } } }");
 	expect(inspect(planned, { depth: null })).toContain("also accepts TLS 1.2");
 });
+
+test("an import has a limited number of routers", async () => {
+	const routers = Object.fromEntries(Array.from({ length: 1_001 }, (_, at) => [`r${at}`, { service: "a" }]));
+	await expect(plan(JSON.stringify({ http: { routers } }))).rejects.toThrow(/at most \d+ routers/);
+});

@@ -7,6 +7,8 @@ stubBrowser();
 afterAll(() => vi.unstubAllGlobals());
 const { DialogHost } = await import("../../../components/dialog.tsx");
 const { Notices, notify } = await import("../../../components/notices.tsx");
+const { linkToKey } = await import("../link.ts");
+const { writeCount } = await import("../tree.tsx");
 const actions = await import("./editor-actions.tsx");
 
 beforeEach(() => notify(""));
@@ -224,4 +226,122 @@ test.each([
 	const clicked = chooseFile();
 	await actions.downloadKeys(names);
 	expect([clicked, notice().includes("incomplete")]).toMatchObject([[{ download }], isHidden]);
+});
+
+/** Records the pages that an action opens, and how often it has the tree read again. */
+function watchPage() {
+	const opened: string[] = [];
+	const pushState = (_state: null, _title: string, url: string) => {
+		opened.push(url);
+		location.href = url;
+	};
+	Object.assign(history, { pushState });
+	const countBefore = writeCount.value;
+	return { opened, refreshes: () => writeCount.value - countBefore };
+}
+
+async function clickUndo(): Promise<void> {
+	(findProperty(Notices(), "onClick") as () => void)();
+	await expect.poll(notice, { interval: 1 }).toBe("Undone.");
+}
+
+test.each([
+	["app/a", [], 0],
+	["app/sub/", ["PUT /v1/kv/app/sub/ 0"], 1],
+])("the new name %s is opened, and only a folder is written immediately", async (name, sent, refreshes) => {
+	const [written, page] = [agentThatAnswers(true), watchPage()];
+	actions.promptForNewKey("app/");
+	expect(dialog().field).toMatchObject({ initial: "app/" });
+	await expect(dialog().run("")).rejects.toThrow("Type a name after app/.");
+
+	await dialog().run(name);
+	expect([written(), page.opened, page.refreshes()]).toEqual([sent, [linkToKey(name)], refreshes]);
+});
+
+test("Undo reverts the write that the notice reports", async () => {
+	const requests = stubAgent(() => [{ Key: "a", Flags: 0, Value: btoa("old"), ModifyIndex: 8 }]);
+	const page = watchPage();
+	await actions.reportWrite("Saved.", current);
+	await clickUndo();
+	expect([
+		requests.at(-1)?.url.searchParams.get("index"),
+		requests.at(-1)?.url.searchParams.has("dry"),
+		page.refreshes(),
+	]).toEqual(["8", false, 2]);
+});
+
+test.each([
+	[true, ["b", "a"]],
+	[false, ["b"]],
+])("undoing a move goes back only if the user is still at the new name: %s", async (isStillThere, names) => {
+	stubAgent(() => ({ ...noChanges, Index: 9, New: ["b"] }));
+	const page = watchPage();
+	actions.promptForCopy("a", true);
+	expect(dialog().field).toMatchObject({ initial: "a" });
+	await dialog().run("b");
+	await dialog().run("");
+
+	if (!isStillThere) location.href = linkToKey("c");
+	await clickUndo();
+	expect(page.opened).toEqual(names.map(linkToKey));
+});
+
+test.each([
+	["a", "To put the key in another folder, end the name with a slash. "],
+	["a/", ""],
+])("a copy of %s has the hint %j", (from, hint) => {
+	actions.promptForCopy(from, false);
+	expect(textOf(dialog().effect)).toBe(`${hint}You can review the changes before anything is written.`);
+});
+
+test.each([
+	[["a"], "Delete a", { key: "a" }, /Used by $/],
+	[["a/", "b"], "Delete 2 entries", { prefix: "a/" }, /Used by a\/Used by b$/],
+])("deleting %j shows who uses each entry", async (names, title, first, headings) => {
+	stubAgent(() => noChanges);
+	await actions.confirmDelete(names);
+	expect([dialog().title, findProperty(dialog().effect, "of")]).toEqual([title, first]);
+	expect(textOf(dialog().effect)).toMatch(headings);
+});
+
+test.each([
+	["restoring", restore],
+	["uploading", upload],
+])("%s shows the value that it replaces, and keeps a note", async (_, open) => {
+	await open(current)();
+	expect([findProperty(dialog().effect, "before"), dialog().field]).toEqual(["old", { label: "Note" }]);
+});
+
+test("an upload keeps the key's flags", async () => {
+	const requests = stubAgent(() => true);
+	await upload({ ...current, flags: "42" })();
+	await dialog().run("");
+	expect(requests[0]?.url.searchParams.get("flags")).toBe("42");
+});
+
+test("the page learns of a restored value, and of an undone change", async () => {
+	agentThatAnswers(true, [revision(3), revision(7)]);
+	const [onRestored, page] = [vi.fn(), watchPage()];
+	await undo();
+	await dialog().run("");
+	expect(page.refreshes()).toBe(1);
+
+	actions.confirmRestore({ Key: "a", bytes, flags: "0" } as Revision, current, onRestored);
+	await dialog().run("");
+	expect(onRestored).toHaveBeenCalledOnce();
+});
+
+test("a value is downloaded under the last part of its name", async () => {
+	const [clicked, created] = [chooseFile(), vi.spyOn(URL, "createObjectURL")];
+	actions.downloadValue({ ...current, key: "app/a" });
+	expect([clicked[0]?.download, (created.mock.lastCall?.[0] as Blob | undefined)?.size]).toEqual(["a", bytes.length]);
+	created.mockRestore();
+});
+
+test("closing the file dialog without a file starts nothing", async () => {
+	chooseFile();
+	const ended = vi.fn();
+	actions.promptForFile("a", null).then(ended, ended);
+	await new Promise((resolve) => setTimeout(resolve));
+	expect(ended).not.toHaveBeenCalled();
 });
