@@ -1,5 +1,6 @@
 import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import { errorMessage } from "../../lib/errors.ts";
+import { maintenanceId } from "../registration/index.ts";
 import { type CatalogSync, type CatalogSyncOptions, createCatalogSync } from "./catalog-sync.ts";
 import { type CheckHealthOptions, createCheckHealth } from "./check-health.ts";
 import { createConfirmationWait } from "./confirmation-wait.ts";
@@ -8,7 +9,7 @@ import type { LocalStore } from "./local-store.ts";
 import { type OldAddresses, trackOldAddresses } from "./old-addresses.ts";
 import { Overrides } from "./overrides.ts";
 import { createRegistrationTable, type RegistrationTable } from "./registration-table.ts";
-import { createRegistrations, type Registrations } from "./registrations.ts";
+import { createRegistrations, hasRequestedDrain, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
 import type { PreviousRun } from "./resume-checks.ts";
 import { type ContainerRule, createUnconfirmedCheck, isStoredOnDisk, needsConfirmation } from "./unconfirmed.ts";
@@ -122,6 +123,13 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 	else for (const service of containers) health.add(createUnconfirmedCheck(service), { restored: true });
 
 	const containerIds = containers.map(({ content }) => content.id);
+	// No registrator has seen these containers stop, so their drains end here.
+	for (const id of options.previousRun === undefined ? containerIds : []) {
+		if (!hasRequestedDrain(table, id)) continue;
+		health.remove(maintenanceId(id));
+		await store.removeCheck(maintenanceId(id));
+	}
+
 	const caughtUp = sync.start(containerIds, confirmation.untilReleased());
 
 	return {

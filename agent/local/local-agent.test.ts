@@ -34,6 +34,8 @@ const identity = {
 };
 const serf = checkContent("serfHealth", { name: "Serf Health Status", output: "Agent alive and reachable" });
 
+const requestedDrain = "draining until 2030-01-01T00:00:00.000Z, on request";
+
 function service(id: string, change: Partial<ServiceContent> = {}): ServiceContent {
 	return serviceContent(id, { service: id.replace(/-\d+$/, ""), tags: [], meta: {}, port: 80, ...change });
 }
@@ -219,6 +221,17 @@ describe("local agent", () => {
 			if (deregisters) await agent.deregisterService("api-1");
 			await register(agent, service("api-1"), [], container("b"));
 			expect(settings(agent)).toEqual([1, undefined]);
+		});
+
+		it.each([
+			["the same container registers again", "a", requestedDrain],
+			["another container takes the ID", "b", undefined],
+		])("has an operator's drain only for one container, if %s", async (_, name, expected) => {
+			const agent = await start();
+			await register(agent, service("api-1"), [], container("a"));
+			await agent.serviceMaintenance("api-1", true, requestedDrain, "");
+			await register(agent, service("api-1"), [], container(name));
+			expect(settings(agent)).toEqual([1, expected]);
 		});
 
 		it("includes neither a drain nor maintenance that has ended", async () => {
@@ -642,6 +655,22 @@ describe("local agent", () => {
 			expect([agent.storedCount(), (await store.load()).checks]).toEqual([3, []]);
 			await register(agent, { ...shop, port: 81 }, [], api);
 			expect((await describeCatalog(endpoints))["shop"]).toEqual(["81"]);
+		});
+
+		it("ends an operator's drain after a reboot, but not after a quick restart or for another service", async () => {
+			const first = await start({ store });
+			for (const id of ["shop", "vm"]) await first.serviceMaintenance(id, true, requestedDrain, "");
+			first.close();
+
+			const drainedAfter = async (change: Partial<LocalAgentOptions>) => {
+				const agent = await start({ store, ...change });
+				agent.close();
+				return ["shop", "vm"].filter((id) => agent.checks().has(`_service_maintenance:${id}`));
+			};
+			const previousRun = { statuses: new Map(), ttlExpiries: new Map() };
+			expect(await drainedAfter({ previousRun })).toEqual(["shop", "vm"]);
+			expect(await drainedAfter({})).toEqual(["vm"]);
+			expect(await drainedAfter({ previousRun })).toEqual(["vm"]);
 		});
 
 		it("also doubts the unmarked services of a known owner, and nothing if it behaves like Consul", async () => {

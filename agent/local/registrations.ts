@@ -56,11 +56,13 @@ export function createRegistrations({
 		await Promise.all([store.removeCheck(id), store.removeTtlState(id)]);
 	}
 
-	/** Returns whether the service takes its ID from another container, which an operator has put into maintenance. */
+	/** Returns whether the service takes its ID from another container, which an operator has taken out of service. */
 	function endsMaintenance({ content, container }: LocalService): boolean {
 		const previous = table.services.get(content.id);
 		if (container === undefined || previous === undefined || previous.container === container) return false;
-		return overrides.find(previous)?.maintenance !== undefined && table.checks.has(maintenanceId(content.id));
+
+		const hasMaintenance = overrides.find(previous)?.maintenance !== undefined;
+		return hasMaintenance ? table.checks.has(maintenanceId(content.id)) : hasRequestedDrain(table, content.id);
 	}
 
 	const registerService: LocalAgent["registerService"] = async (content, ownPlans, options) => {
@@ -239,4 +241,9 @@ function copyServiceFieldsToChecks(table: RegistrationTable, service: ServiceCon
 
 	for (const check of changed) table.setCheck(check);
 	return changed;
+}
+
+/** Returns whether an operator has drained a service. Unlike maintenance, that ends with the run of its container. */
+export function hasRequestedDrain(table: RegistrationTable, serviceId: string): boolean {
+	return parseDrain(table.checks.get(maintenanceId(serviceId))?.current.notes ?? "")?.isRequested === true;
 }

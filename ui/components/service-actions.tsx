@@ -209,7 +209,10 @@ function confirmDrain(instance: Instance): void {
 	confirmAction({
 		title: `Drain ${name}`,
 		effect: (
-			<p>Sends no new clients to {name}. Load balancers let its open connections finish. It then enters maintenance.</p>
+			<p>
+				Sends no new clients to {name}. Load balancers let its open connections finish. It then stays out of service
+				until you end its maintenance, or its container stops.
+			</p>
 		),
 		withdrawal: withdrawalOf(instance),
 		field: { label: "Drain timeout", initial: "10s" },
