@@ -8,6 +8,7 @@ it.each([
 	["a check without a result", [starting], ""],
 	["a check without a result, and a warning", [check("disk", "warning"), starting], ""],
 	["Docker's start period", [check("docker:web", "critical", { Output: "starting" })], ""],
+	["a paused container", [check("docker:web", "critical", { Output: "paused" })], "State of the container"],
 	["a failure without output", [starting, check("http", "critical")], "http"],
 ])("names the failed check of an instance with %s", (_, checks, Failing) => {
 	expect(summarizeChecks(checks)).toEqual({ Status: "critical", Failing });

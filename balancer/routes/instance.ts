@@ -1,6 +1,13 @@
 import type { ServiceEntry } from "../../protocol/api/index.ts";
 import { awaitsFirstResult, type CheckFacts } from "../../protocol/api/instance-state.ts";
-import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../protocol/catalog/container-instances.ts";
+import {
+	containerKey,
+	containerStateName,
+	healthCheckPrefix,
+	isStartingCheck,
+	pausedOutput,
+	unconfirmedPrefix,
+} from "../../protocol/catalog/container-instances.ts";
 import { replacementReason } from "../../protocol/catalog/deployments.ts";
 import { atNode } from "../../protocol/catalog/instance-name.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../template/dependencies/index.ts";
@@ -59,7 +66,12 @@ export function summarizeChecks(
 	checks: readonly (CheckFacts & { readonly Name: string })[],
 ): Pick<RouteInstance, "Status" | "Failing"> {
 	const failed = checks.find((check) => check.Status === "critical" && !awaitsFirstResult(check));
-	return { Status: worstStatus(checks), Failing: failed === undefined ? "" : failed.Name || failed.CheckID };
+	return { Status: worstStatus(checks), Failing: failed === undefined ? "" : nameOfFailure(failed) };
+}
+
+function nameOfFailure({ CheckID, Name, Output }: CheckFacts & { readonly Name: string }): string {
+	const isPaused = CheckID.startsWith(healthCheckPrefix) && Output === pausedOutput;
+	return isPaused ? containerStateName : Name || CheckID;
 }
 
 /** Converts an entry from the health API into a `RouteInstance`. */

@@ -1,6 +1,7 @@
 import {
 	type ContainerService,
 	containerKey,
+	containerStateName,
 	isOwnedContainer,
 	unconfirmedCheck,
 } from "../../protocol/catalog/container-instances.ts";
@@ -57,7 +58,7 @@ function checkAgainstDocker(instance: RouteInstance, running: ContainerService |
 	if (isHealthy || instance.Status === "critical") return updated;
 
 	// Docker reports a problem that the catalog does not show yet.
-	return { ...updated, Status: running.status, Failing: running.isStarting ? "" : "State of the container" };
+	return { ...updated, Status: running.status, Failing: running.isStarting ? "" : containerStateName };
 }
 
 function markUnconfirmed(instance: RouteInstance): RouteInstance {

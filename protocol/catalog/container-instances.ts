@@ -46,6 +46,12 @@ export function isStartingCheck(check: Readonly<Record<"CheckID" | "Status" | "O
 	return CheckID.startsWith(healthCheckPrefix) && Status === "critical" && /^(?:starting|$)/.test(Output);
 }
 
+/** Docker's status of a paused container, which the same check reports even without a HEALTHCHECK. */
+export const pausedOutput = "paused";
+
+/** The name to show if Docker's own state of a container keeps it from serving. */
+export const containerStateName = "State of the container";
+
 type Meta = Readonly<Record<string, string>> | null | undefined;
 
 /**

@@ -1,3 +1,4 @@
+import { pausedOutput } from "../../protocol/catalog/container-instances.ts";
 import type { Container } from "../docker/container.ts";
 import { isOff, type Metadata, metadataValue } from "./metadata.ts";
 
@@ -20,7 +21,7 @@ const outputCharactersMax = 4096;
  */
 export function serviceHealth(container: Container, metadata: Metadata): ServiceHealth | undefined {
 	const { health, paused } = container;
-	if (paused) return { status: "critical", output: "paused" };
+	if (paused) return { status: "critical", output: pausedOutput };
 	if (health === undefined || isOff(metadataValue(metadata, "check_docker"))) return undefined;
 
 	return {

@@ -80,6 +80,15 @@ describe("maintenance in Chromium", () => {
 		await ui.leave();
 	});
 
+	it("does not count the servers' own service when it removes a node", async () => {
+		for (const Service of ["consul", "old"])
+			await client.catalog.register({ Node: "n3", Address: "10.0.0.3", Service: { Service } });
+		const page = await ui.open("dc1/nodes/n3");
+		await button(page, "Remove…").click();
+		await page.getByText(/^Removes n3 with 1 instance,/).waitFor();
+		await ui.leave();
+	});
+
 	it("says that a configuration file brings a deregistered instance back", async () => {
 		const page = await ui.open("dc1/services/mail");
 		await button(page, "Details of mail@n1").click();

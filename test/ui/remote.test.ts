@@ -112,7 +112,7 @@ describe("actions for other nodes in Chromium", () => {
 			await page.getByRole("link", { name: node }).click();
 			await page.getByRole("row", { name: /^Down api/ }).waitFor();
 			await button(page, "Remove…").click();
-			await page.getByRole("dialog").getByText("with 3 services").waitFor();
+			await page.getByRole("dialog").getByText("with 3 instances").waitFor();
 			await savePicture(page, `remove ${name}`);
 			await button(page, "Remove").click();
 			await eventually("the node to be removed", async () => {
@@ -216,7 +216,7 @@ describe("actions for other nodes in Chromium", () => {
 		await button(page, "Details of web-2@node-7").click();
 		await button(page, "Drain web-2@node-7").click();
 		await button(page, "Drain").click();
-		await page.getByText("web-2@node-7 is draining").waitFor();
+		await page.getByText("A drain was started for web-2@node-7").waitFor();
 
 		const { value: checks } = await agent.client.health.checks("web");
 		expect(checks.map(({ Notes: notes }) => notes)).toEqual([expect.stringMatching(/^draining until /)]);

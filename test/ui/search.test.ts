@@ -49,6 +49,13 @@ describe("search and filters in Chromium", () => {
 		await ui.leave();
 	});
 
+	it("lists disco's own keys after the user's", async () => {
+		for (const key of ["disco/zebra-a", "zoo/zebra-b"]) await client.kv.put(key, "");
+		const page = await openFirstMatch("zebra");
+		await expect.poll(() => page.url(), { timeout: 30_000 }).toContain("zoo/zebra-b");
+		await ui.leave();
+	});
+
 	it("filters the changes by an instance's name", async () => {
 		const page = await ui.open("dc1/changes?filter=shop-cart-1@n1");
 		await page.getByText(/^Registered at .*82$/).waitFor();

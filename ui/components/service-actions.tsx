@@ -220,7 +220,7 @@ function confirmDrain(instance: Instance): void {
 		run: async (time) => {
 			const { count, undo } = await startMaintenance([toTarget(instance)], () => drain(node, id, time));
 			if (count === 0) notify(`Nothing changed, because ${name} is already in maintenance.`);
-			else notify(`${name} is draining.`, undo);
+			else notify(`A drain was started for ${name}.`, undo);
 		},
 	});
 }
