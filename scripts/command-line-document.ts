@@ -11,9 +11,8 @@ import { balancerCommand } from "../balancer/command.ts";
 import { templateFunctions } from "../balancer/proxy/template-functions.ts";
 import { runCommandLine } from "../cli/command-line.ts";
 import { routes } from "../cli/commands/routes.ts";
-import { clientFlags } from "../cli/input/connection-flags.ts";
 import { usage as envHelp } from "../envconsul/command-line.ts";
-import { flagsHelp, helpWidthMax } from "../lib/options/flags.ts";
+import { helpWidthMax } from "../lib/options/flags.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";
 import { slugify } from "../site/markdown.ts";
 import { helpText as templateHelp } from "../template/config/flags.ts";
@@ -76,9 +75,15 @@ function optionList(options: readonly Option[]): string {
 }
 
 /** Dozens of commands have these options, so the page describes them once. `acl policy list` has all four. */
-const sharedOptions = parseOptions(await discoHelp(["acl", "policy", "list", "-h"])).filter(({ name }) =>
+const listedShared = parseOptions(await discoHelp(["acl", "policy", "list", "-h"])).filter(({ name }) =>
 	/^-(datacenter|stale|format|meta)\b/.test(name),
 );
+
+/** Commands that write have their own wording for `-datacenter`. */
+const sharedOptions = [
+	...listedShared,
+	...parseOptions(await discoHelp(["kv", "edit", "-h"])).filter(({ name }) => name.startsWith("-datacenter ")),
+];
 
 const includes = (options: readonly Option[], option: Option) =>
 	options.some(({ name, usage }) => name === option.name && usage === option.usage);
@@ -99,6 +104,12 @@ const parseCommands = (help: string) =>
 
 /** The options that each section so far has described, by the section's title. */
 const describedOptions = new Map<string, readonly Option[]>();
+
+/** The commands that have the options for the connection to an agent. */
+const withConnection = new Set<string>();
+
+/** The commands of `disco` without subcommands that lack those options. */
+const withoutConnection: string[] = [];
 
 /** With fewer common options, a link to another command is not worth the reader's jump. */
 const repeatedMin = 3;
@@ -152,7 +163,8 @@ function optionGroup(command: string, group: string, options: readonly Option[])
 	const names = linked.map((option) => `[${flagName(option)}](${links?.get(flagName(option))})`).join(", ");
 
 	if (described.length === 0) return `${group}: ${names}.`;
-	return `${group}:\n\n${optionList(described)}${linked.length === 0 ? "" : `\n- ${names}`}`;
+	const list = `${optionList(described)}${linked.length === 0 ? "" : `\n- ${names}`}`;
+	return group === "Options" ? list : `${group}:\n\n${list}`;
 }
 
 /** Converts a paragraph of a help text to Markdown, without the options that are described elsewhere. */
@@ -165,7 +177,7 @@ function paragraph(command: string, text: string, omitted: readonly Option[]): s
 	if (text.startsWith("Usage: "))
 		return block(
 			"text",
-			lines.map((line) => line.slice("Usage: ".length)),
+			lines.map((line) => line.slice("Usage: ".length).replace(" [options]", "")),
 		);
 
 	const options = /^(?:(Options|[\w ]+ options):\n)? {2}-/.exec(text);
@@ -177,7 +189,11 @@ function paragraph(command: string, text: string, omitted: readonly Option[]): s
 	const [first = "", ...rest] = lines;
 	const unindented = (some: readonly string[]) => some.map((line) => line.slice(2));
 	if (/^\S.*:\n {2}/.test(text)) return `${first}\n\n${block("text", unindented(rest))}`;
-	if (/^ {2}[^A-Z]/.test(text) || /^ {2}[A-Z_]+=/.test(text)) return block("bash", unindented(lines));
+	if (/^ {2}[^A-Z]/.test(text) || /^ {2}[A-Z_]+=/.test(text)) {
+		// An example without options and arguments only repeats the heading.
+		const examples = unindented(lines).filter((line) => line !== command);
+		return examples.length === 0 ? "" : block("bash", examples);
+	}
 
 	return prose(lines.map((line) => line.trim()).join(" "));
 }
@@ -205,7 +221,7 @@ function section(heading: string, help: string): string {
 			: `Options as for [\`${repeated.title}\`](${anchor(repeated.title)}): ${repeated.options.map(flagName).join(", ")}.`;
 
 	const shared = options.filter((option) => includes(sharedOptions, option)).map(flagName);
-	if (own.length < paragraphs.length) shared.push("[connection](#options-for-the-connection)");
+	if (own.length < paragraphs.length) withConnection.add(command);
 	const sharedLine = shared.length === 0 ? "" : `[Shared options](#shared-options): ${shared.join(", ")}.`;
 
 	return [heading, ...own.map((text) => paragraph(command, text, omitted)), repeatedLine, sharedLine]
@@ -222,6 +238,8 @@ async function discoSections(words: readonly string[]): Promise<string[]> {
 		title === "disco routes" ? Object.keys(routes.commands ?? {}) : parseCommands(help).map(([name]) => name);
 	const heading = `${words.length === 1 ? "###" : "####"} ${title}`;
 	const own = section(heading, help.replaceAll(commandLine, "").replace(/:(?=\n\n\n)/, "."));
+	if (subcommands.length === 0 && !withConnection.has(title)) withoutConnection.push(title);
+
 	const links = subcommands.map((name) => `[\`${name}\`](${anchor(`${title} ${name}`)})`);
 
 	return [
@@ -238,14 +256,16 @@ async function sectionsBelow(words: readonly string[], names: readonly string[])
 }
 
 const topLevel = parseCommands(await discoHelp(["help", "-all"])).sort(([a], [b]) => (a < b ? -1 : 1));
+const commands = await sectionsBelow(
+	[],
+	topLevel.map(([name]) => name),
+);
+const unconnected = withoutConnection.map((title) => `\`${title.replace("disco ", "")}\``).join(", ");
 const sections = [
 	`## disco\n\n${commandList("disco", topLevel)}`,
-	`### Shared options\n\nEach command lists which of these it has.\n\n${optionList(sharedOptions)}`,
-	`### Options for the connection\n\nNearly every command that talks to an agent has these options.\n\n${optionList(parseOptions(flagsHelp(clientFlags)))}`,
-	...(await sectionsBelow(
-		[],
-		topLevel.map(([name]) => name),
-	)),
+	`### Shared options\n\nEach command lists which of these it has.\n\n${optionList(listedShared)}`,
+	`All commands have [the options for the connection](#connection-to-the-agent), except ${unconnected}.`,
+	...commands,
 	section("## disco-registrator", registratorHelp()),
 	section("## disco-template", templateHelp()),
 	section(

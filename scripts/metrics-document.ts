@@ -16,17 +16,34 @@ import { templateMetrics } from "../template/report/metrics.ts";
 const document = "docs/reference/metrics.md";
 const marker = "<!-- What follows is written by scripts/metrics-document.ts. -->";
 
-function section(title: string, table: MetricTable, formatName = (name: string) => name): string {
-	const rows = Object.entries(table)
+const reportedBy = / Reported only by (.+)\.$/;
+
+type Metrics = readonly (readonly [string, MetricTable[string]])[];
+
+function metricsTable(metrics: Metrics, formatName: (name: string) => string): string {
+	const rows = metrics
 		.map(([key, { type, unit = "", help }]) => {
 			const name = formatName(key);
 			const isInName = name.includes(`_${unit === "milliseconds" ? "ms" : unit}`);
 			const isUsual = type === (name.endsWith("_total") ? "counter" : "gauge");
 			const notes = [...(isUsual ? [] : [type]), ...(unit === "" || isInName ? [] : [unit])];
-			return `| \`${name}\`${notes.length === 0 ? "" : ` (${notes.join(", ")})`} | ${help} |`;
+			return `| \`${name}\`${notes.length === 0 ? "" : ` (${notes.join(", ")})`} | ${help.replace(reportedBy, "")} |`;
 		})
 		.sort((a, b) => (a < b ? -1 : 1));
-	return [`## ${title}`, "", "| metric | meaning |", "|---|---|", ...rows, ""].join("\n");
+	return ["| metric | meaning |", "|---|---|", ...rows, ""].join("\n");
+}
+
+/** Lists a program's metrics, with a subsection for each kind of agent that alone reports some of them. */
+function section(title: string, table: MetricTable, formatName = (name: string) => name): string {
+	const metrics = Object.entries(table);
+	const reporterOf = (help: string) => reportedBy.exec(help)?.[1] ?? "";
+	const reporters = [...new Set(metrics.map(([, { help }]) => reporterOf(help)))].sort();
+
+	const tables = reporters.map((reporter) => {
+		const own = metrics.filter(([, { help }]) => reporterOf(help) === reporter);
+		return `${reporter === "" ? "" : `### Reported only by ${reporter}\n\n`}${metricsTable(own, formatName)}`;
+	});
+	return [`## ${title}\n`, ...tables].join("\n");
 }
 
 const written = readFileSync(document, "utf8");
