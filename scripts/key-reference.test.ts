@@ -53,6 +53,14 @@ function templateKeys(): string[] {
 	return table.match(/(?<=^\t)\w+/gm) ?? [];
 }
 
+/** Adds the keys that a block needs, and that the page's examples leave out. */
+function withRequiredKeys(hcl: string): string {
+	return hcl
+		.replace(/^routes \{/, '$& config = "file"  data_dir = "/data" ')
+		.replace(/^template \{(?![\s\S]*destination)/, '$& source = "app.ctmpl"  destination = "/etc/app.conf" ')
+		.replace(/^haproxy \{(?![\s\S]*socket)/, '$& socket = "/run/haproxy.sock" ');
+}
+
 const programs: readonly Program[] = [
 	{
 		name: "disco agent",
@@ -70,7 +78,7 @@ const programs: readonly Program[] = [
 		name: "disco-template",
 		text: toolText("disco-template"),
 		parse: (hcl) => parseConfigLayer(hcl, "example"),
-		load: (hcl) => loadConfigText(hcl.replace(/^routes \{/, '$& config = "file"  data_dir = "/data" '), "example"),
+		load: (hcl) => loadConfigText(withRequiredKeys(hcl), "example"),
 		parseOptions: (args) => parseFlags(args, { ...optionSpecs, ...routeSettings }),
 		largeBlocks: {
 			template: templateKeys(),

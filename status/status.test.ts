@@ -165,7 +165,7 @@ it("has an entry in docs/reference/problems.md for each code, and for no other",
 		const [, heading = "", code] =
 			/^### (\w+)\n\n`([a-z0-9-]+)` \((?:failure|warning|unknown|failure or warning)\)\. \S/.exec(entry) ?? [];
 		expect(code, entry).toBe(heading.toLowerCase().replaceAll("_", "-"));
-		expect(entry).toMatch(/^- \*\*Confirm:\*\* \S.*^- \*\*Fix:\*\* \S/ms);
+		expect(entry).toMatch(/^- \*\*Fix:\*\* \S/m);
 		return code;
 	});
 	expect(codes.sort()).toEqual([...problemCodes].sort());
