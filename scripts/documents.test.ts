@@ -53,6 +53,11 @@ it("the manual's index lists every page, in the part to which its directory belo
 	expect(["docs/README.md", ...listed].sort()).toEqual(manual.toSorted());
 });
 
+it("the pages for users have at most 153,000 words", () => {
+	const words = manual.flatMap((page) => readFileSync(page, "utf8").match(/\S+/g) ?? []);
+	expect(words.length).toBeLessThanOrEqual(153_000);
+});
+
 // The packages and the site leave these directories out. A page may name such a path in place of a link.
 it("pages that ship do not link to the internals or the benchmarks' code", () => {
 	const shipped = [...manual, ...pages.filter((page) => /^(examples\/|(README|CHANGELOG|SECURITY)\.md$)/.test(page))];
