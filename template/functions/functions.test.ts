@@ -114,6 +114,7 @@ describe("functions", () => {
 			"a: |-\n  x\n  y\nb:\n- 1\n- c: null",
 		],
 		['{{ parseJSON "{\\"a\\":{\\"b\\":1.5},\\"z\\":true}" | toTOML }}', "z = true\n\n[a]\n  b = 1.5"],
+		['{{ parseYAML "on: 1" | toTOML }}', "true = 1"],
 		['{{ toUnescapedJSONPretty (parseJSON "{\\"a\\":\\"<\\"}") }}', '{\n  "a": "<"\n}'],
 		['{{ "\\u2028<" | toJSON }}', '"\\u2028\\u003c"'],
 		// time, environment, scratch

@@ -49,7 +49,7 @@ function tableMembers(value: GoValue): Members | undefined {
 
 	if (kindOf(value) !== "map") return undefined;
 	const members = mapEntries(value).map(
-		(entry) => [stringValue(entry[0]) ?? String(numberValue(entry[0])), entry[1]] as const,
+		(entry) => [stringValue(entry[0]) ?? String(numberValue(entry[0]) ?? entry[0]), entry[1]] as const,
 	);
 	return withoutNil(members.sort((a, b) => compareUtf8(a[0], b[0])));
 }

@@ -1,4 +1,5 @@
 /** Helpers that read template values of any Go type, for functions that accept arbitrary values. */
+import { compareUtf8 } from "../../lib/json/index.ts";
 import {
 	anyType,
 	type GoType,
@@ -36,12 +37,20 @@ function rawArray(value: GoValue): readonly unknown[] | undefined {
 	return (value instanceof Typed ? value.raw : value) as readonly unknown[] | undefined;
 }
 
-/**
- * Returns the entries of a map in the sorted order in which Go templates iterate over them; undefined for anything
- * else.
- */
+/** Returns the entries of a map, sorted by key; undefined for anything else. */
 export function sortedMapEntries(value: GoValue): [key: GoValue, value: GoValue][] | undefined {
-	return mapTypeOf(value) === undefined ? undefined : sortedEntries(value);
+	const type = mapTypeOf(value);
+	if (type === undefined) return undefined;
+
+	const entries = sortedEntries(value);
+	return type.key.kind === "interface" ? entries.toSorted(([a], [b]) => compareMixedKeys(a, b)) : entries;
+}
+
+/** Go's `range` groups keys by their type. This order does not, so that the key `default` follows `80` and `443`. */
+function compareMixedKeys(a: GoValue, b: GoValue): number {
+	const [numberA, numberB] = [numberValue(a), numberValue(b)];
+	if (numberA !== undefined && numberB !== undefined) return Number(numberA) - Number(numberB);
+	return compareUtf8(String(a), String(b));
 }
 
 /**

@@ -67,6 +67,11 @@ describe("Handlebars templates", () => {
 		await expect(render(`{{${parse} (key "broken")}}`)).rejects.toThrow(`error calling ${parse}: `);
 	});
 
+	it("put the numbers among a map's keys before its words", async () => {
+		const text = '{{#each (parseYAML "{default: d, 443: s, 80: h}")}}{{@key}} {{/each}}';
+		expect((await render(text)).text).toBe("80 443 default ");
+	});
+
 	it("accept a long chain of else if", async () => {
 		expect((await render(`{{#if 0}}${"{{else if 0}}".repeat(120)}{{else}}x{{/if}}`)).text).toBe("x");
 	});
