@@ -208,7 +208,7 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
  * Returns whether a token's permissions are known locally and do not expire. Only then may responses for that token be
  * cached.
  */
-function hasNonExpiringPermissions(permissions: ServerPermissions, token: string): boolean {
+export function hasNonExpiringPermissions(permissions: ServerPermissions, token: string): boolean {
 	// While denials are counted instead of enforced, a cached response would cause them to be counted only once.
 	if (permissions.countsOnly === true) return false;
 
