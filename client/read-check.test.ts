@@ -148,3 +148,19 @@ test("a denial names the permissions, and a check that is rejected proves nothin
 	world.failure = new DiscoError("HTTP_STATUS", "");
 	await expect(requireAll()).rejects.toMatchObject({ code: "READ_DENIED", cause: world.failure });
 });
+
+test("what a read has seen in one datacenter says nothing about another", async () => {
+	const { world, check } = setUp();
+	const readEmpty = (datacenter: string) =>
+		check.checkedRead(
+			"id",
+			keys,
+			{ datacenter },
+			async () => ({ value: [], deniesByDefault: true }) as never,
+			() => undefined,
+		);
+	world.readable = ["key:app/a"];
+	check.recordEntry("id", "app/a", { datacenter: "dc1" });
+	await expect(readEmpty("dc1")).resolves.toBeDefined();
+	await expect(readEmpty("dc2")).rejects.toMatchObject({ code: "READ_DENIED" });
+});

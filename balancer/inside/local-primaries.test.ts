@@ -1,9 +1,9 @@
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { Activity } from "../../lib/env/index.ts";
 import { FakeClock, settle } from "../../lib/env/testing/index.ts";
 import { silentLogger as log } from "../../lib/log/index.ts";
-import { buildTable } from "../routes/table.ts";
-import { claimFor } from "../routes/testing/claims.ts";
+import { buildTable, routeMapKey } from "../routes/table.ts";
+import { claimFor, routeFor } from "../routes/testing/claims.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { ownerKey, parseOwner } from "../sources/owner-records.ts";
 import { watchLocalPrimaries } from "./local-primaries.ts";
@@ -115,4 +115,151 @@ it("a record without a list of standbys gets one", async () => {
 
 it("only the primary's machine decides that its container was removed", async () => {
 	expect(await startSite()(["a@m2", "c@m1", 60])).toBe("a@m2");
+});
+
+const pinned = {
+	Service: "db",
+	Address: address,
+	Primary: { Node: "m1", Name: "a", IsContainer: true },
+	Standbys: [] as string[],
+};
+const containerClaim = (name: string, claimed = address) =>
+	claimFor(claimed, {}, { Node: "m2", ID: name, Meta: { disco_container: `m2:${name}` } });
+
+/** Runs only the loop. The table has `owner`, and the test can change everything in `world` independently. */
+function startLoop(owner: object = pinned, { hasRoute = true, refused = [] as object[] } = {}) {
+	const [clock, stop] = [new FakeClock(), new AbortController()];
+	const route = routeFor(address);
+	const routes = new Map(hasRoute ? [[routeMapKey(route.address), route]] : []);
+	const world = {
+		stored: owner,
+		table: { owners: new Map([[place, owner]]), routes, refused },
+		local: { node: "m1", services: new Map<string, object>(), existing: [] as string[] | undefined },
+		isWritten: true,
+		onRead() {},
+	};
+
+	const other = {
+		Key: ownerKey("a.internal:1"),
+		Value: btoa(JSON.stringify({ Service: "a", Address: "tcp://a.internal:1" })),
+	};
+	const list = vi.fn(async () => {
+		world.onRead();
+		return { value: [other, { Key: ownerKey(place), Value: btoa(JSON.stringify(world.stored)), ModifyIndex: 7 }] };
+	});
+	const kv = {
+		list,
+		put: vi.fn(async (_key: string, _text: string) => world.isWritten),
+		delete: vi.fn(async () => world.isWritten),
+	};
+	const [activity, info] = [new Activity(clock), vi.fn()];
+	const pause = vi.spyOn(activity, "pause");
+	const dependencies = { client: { kv }, clock, activity, log: { info }, signal: stop.signal };
+	const ended = watchLocalPrimaries({ ...dependencies, table: () => world.table, local: () => world.local } as never);
+	onTestFinished(() => stop.abort());
+
+	const written = () => kv.put.mock.calls.map(([, text]) => JSON.parse(text) as object);
+	return { world, clock, activity, kv, info, pause, stop, ended, written };
+}
+
+const withStandby = { ...pinned, Standbys: ["b@m2"] };
+
+it.each([
+	["frees a name", pinned, true, "put", "is now free"],
+	["deletes the record of a route that is gone", pinned, false, "delete", "is now free"],
+	["keeps a name away from its standbys", withStandby, false, "put", "does not move"],
+] as const)("after the grace, a removal %s with a check of the index", async (_, owner, hasRoute, method, line) => {
+	const { clock, kv, info, stop } = startLoop(owner, { hasRoute });
+	await clock.advanceAsync(9_999);
+	expect(kv.list).not.toHaveBeenCalled();
+
+	await clock.advanceAsync(1);
+	expect((kv[method].mock.lastCall as unknown[] | undefined)?.at(-1)).toEqual({ cas: 7, signal: stop.signal });
+	expect(info.mock.calls).toEqual([[expect.stringContaining(line)]]);
+});
+
+it.each<[string, object, (world: ReturnType<typeof startLoop>["world"]) => unknown]>([
+	[
+		"has another primary",
+		pinned,
+		(world) => Object.assign(world, { stored: { ...pinned, Primary: { Node: "m2", Name: "b" } } }),
+	],
+	["has no primary", pinned, (world) => Object.assign(world, { stored: { Service: "db", Address: address } })],
+	[
+		"already says so",
+		withStandby,
+		(world) => Object.assign(world, { stored: { ...withStandby, IsPrimaryRemoved: true } }),
+	],
+	["would free a primary that has returned", pinned, (world) => world.local.existing?.push("a")],
+	["would give up a primary that has returned", withStandby, (world) => world.local.existing?.push("a")],
+])("a removal is not written if the stored record %s", async (_, owner, change) => {
+	const { world, clock, kv, written } = startLoop(owner);
+	world.onRead = () => void change(world);
+	await clock.advanceAsync(10_000);
+	expect([kv.list.mock.calls.length, written()]).toEqual([1, []]);
+});
+
+it("a write that has lost against another one is not reported", async () => {
+	const { world, clock, info, written } = startLoop();
+	world.isWritten = false;
+	await clock.advanceAsync(10_000);
+	expect([written().length, info.mock.calls]).toEqual([1, []]);
+});
+
+it("only refused claims of the same address count as standbys", async () => {
+	const refused = [
+		containerClaim("b"),
+		containerClaim("c", "tcp://other.internal:1"),
+		{ ...containerClaim("d"), address: undefined },
+	];
+	const { clock, written } = startLoop(pinned, { refused });
+	await clock.advanceAsync(10_000);
+	expect(written()).toMatchObject([{ Standbys: ["b@m2"], IsPrimaryRemoved: true }]);
+});
+
+it("a primary that has returned is recorded without a message", async () => {
+	const { world, clock, info, written } = startLoop({ ...withStandby, IsPrimaryRemoved: true });
+	world.local.existing = ["a"];
+	await clock.advanceAsync(1_000);
+	expect([written()[0], info.mock.calls]).toEqual([withStandby, []]);
+});
+
+it.each([
+	["is missing", pinned, [], true],
+	["is known to be removed", { ...withStandby, IsPrimaryRemoved: true }, [], false],
+	["exists", pinned, ["a"], false],
+	["may or may not exist", pinned, undefined, false],
+	["is on another machine", { ...pinned, Primary: { ...pinned.Primary, Node: "m2" } }, [], false],
+])(
+	"an idle loop keeps polling only for a primary that may be removed, and this one %s",
+	async (_, owner, existing, hasWork) => {
+		const { world, clock, pause } = startLoop(owner);
+		world.local.existing = existing;
+		await clock.advanceAsync(1_000);
+		expect(pause.mock.lastCall?.[2]).toEqual({ hasWork });
+	},
+);
+
+it("a primary that was never seen keeps its record while Docker's list is unknown", async () => {
+	const { world, clock, kv } = startLoop(pinned, { refused: [containerClaim("b")] });
+	world.local.existing = undefined;
+	await clock.advanceAsync(20_000);
+	expect(kv.list).not.toHaveBeenCalled();
+});
+
+it.each(["table", "local"] as const)("a change of %s during a write is examined without a pause", async (part) => {
+	const { world, clock, kv } = startLoop();
+	world.onRead = () => Object.assign(world, { [part]: { ...world[part] }, onRead() {} });
+	await clock.advanceAsync(10_000);
+	expect(kv.list).toHaveBeenCalledTimes(2);
+});
+
+it.each([0, 10_000])("the loop ends immediately when it is stopped after %i ms", async (delayMs) => {
+	const { world, clock, stop, ended } = startLoop();
+	world.onRead = () => stop.abort();
+	await clock.advanceAsync(delayMs);
+	stop.abort();
+	await settle();
+	expect(clock.pendingCount).toBe(0);
+	await ended;
 });
