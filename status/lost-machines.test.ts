@@ -22,14 +22,7 @@ function route(Service: string, ...nodes: string[]): MergedRoute {
 
 function balancerWithoutLinksTo(...peers: string[]): Partial<Facts> {
 	const Problems = peers.map((Peer) => ({ Code: "link-down", Text: `no link to ${Peer}`, Advice: "ufw allow", Peer }));
-	const balancer = {
-		Name: "b",
-		Host: "n1",
-		StartedAt: "2025-01-01",
-		Files: [],
-		Routes: [],
-		Problems,
-	} as unknown as Tool;
+	const balancer = { Name: "b", Host: "n1", StartedAt: "2025-01-01", Routes: [], Problems } as unknown as Tool;
 	return { tools: [balancer], balancers: [balancer] };
 }
 

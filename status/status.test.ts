@@ -91,12 +91,7 @@ it.each<[string, Partial<Facts>, string, readonly string[]]>([
 		"failure",
 		["tool-problem"],
 	],
-	[
-		"a file that failed",
-		{ tools: [tool({ Files: [{ State: "failed", Uses: [] }] as never })] },
-		"warning",
-		["tool-not-ready"],
-	],
+	["a file that failed", { tools: [tool({ Files: [{ State: "failed" }] as never })] }, "warning", ["tool-not-ready"]],
 	["an agent that has just started", { startedAgoMs: 500 }, "unknown", ["starting"]],
 	["the first election", { startedAgoMs: 5_000, leader: "" }, "unknown", ["starting"]],
 	["an election that does not end", { leader: "" }, "failure", ["no-leader"]],

@@ -22,7 +22,6 @@ import { findSharedNames } from "./rules/project-rules.ts";
 import { routeRules } from "./rules/route-rules.ts";
 import { serverRules } from "./rules/server-rules.ts";
 import { serviceRules } from "./rules/service-rules.ts";
-import { findUnmatchedTags } from "./rules/tag-rules.ts";
 import { findRejectedTokens } from "./rules/token-rules.ts";
 import { toolRules } from "./rules/tool-rules.ts";
 import { unknownRules } from "./rules/unknown-rules.ts";
@@ -42,7 +41,6 @@ const rules: readonly Rule[] = [
 	...routeRules,
 	...serviceRules,
 	findUnpublishedPorts,
-	findUnmatchedTags,
 	findSharedNames,
 	findUnfinishedDeployments,
 	findMissedDeployments,

@@ -79,24 +79,3 @@ test("a file that lists no server for a healthy service is announced, but no lis
 	for (const each of emptied.filter((_, at) => at !== 1))
 		await eventually("the end of the warning", async () => (await announced(each))?.Ready);
 }, 120_000);
-
-test("the status reports a proxy whose tag matches no instance of a service, until one has it", async () => {
-	const register = (Tags: string[]) =>
-		agent.client.agent.registerService({ Name: "shop", Address: "192.0.2.1", Port: 80, Tags });
-	const countWarnings = async () => {
-		const { Problems } = await agent.client.status.verdict();
-		return Problems.filter(({ Text }) => Text.includes("no instance of shop has the tag")).length;
-	};
-	await register(["blue"]);
-
-	const tools = [
-		render("nginx", servers('"green.shop"')),
-		render("haproxy", 'backend shop\n{{ haproxyServers "green.shop" }}\n'),
-		render("canary", servers('"canary.shop"') + servers('"shop"')),
-	];
-	for (const each of tools) await eventually("a ready tool", async () => (await announced(each))?.Ready);
-	await expect.poll(countWarnings).toBe(2);
-
-	await register(["green"]);
-	await expect.poll(countWarnings).toBe(0);
-});
