@@ -4,7 +4,7 @@ import { errorCode } from "../../lib/errors.ts";
 import { readProcFile } from "../../lib/process/process-table.ts";
 
 /** Matches the `pid` directive at the start of a line, and captures its path. */
-const pidDirectivePattern = /^\s*pid\s+["']?([^"';\n]+)/m;
+const pidDirectivePattern = /^[ \t]*pid[ \t]+["']?([^"';\n]+)/m;
 
 /** Notices when an nginx that has run a rendered `nginx.conf` stops. It needs Linux. */
 export interface NginxWatch {
@@ -19,19 +19,24 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 	const files = destinations.filter((path) => basename(path) === "nginx.conf");
 	/** The ID of the last master process, by file. */
 	const masters = new Map<string, number>();
+	/** The pid file that each file named when the commands last ran. */
+	const pidFiles = new Map<string, string>();
 
-	function look(): void {
-		for (const file of files) {
+	function findMasters(): void {
+		for (const [file, pidFile] of pidFiles) {
 			if (isMaster(masters.get(file))) continue;
-			const pid = Number(readIfVisible(findPidFile(file)));
+			const pid = Number(readIfVisible(pidFile));
 			if (isMaster(pid)) masters.set(file, pid);
 		}
 	}
 
 	return {
-		look,
+		look() {
+			for (const file of files) if (!isMaster(masters.get(file))) pidFiles.set(file, findPidFile(file));
+			findMasters();
+		},
 		problem() {
-			look();
+			findMasters();
 			const file = files.find((each) => masters.has(each) && !isMaster(masters.get(each)));
 			return file && `the nginx of ${file} has stopped; start it again, for example with the reload command`;
 		},
