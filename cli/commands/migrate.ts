@@ -85,7 +85,10 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 					const oldFollowers = from.servers.filter(({ Node }) => Node !== from.node);
 					const { leftOut, unusable } = await findLosses(fromClient, { from, to });
 					const findings = [
-						...findObstacles(from, to, leftOut, { areWritesPaused: values["writes-paused"] === true }),
+						...findObstacles(from, to, leftOut, {
+							areWritesPaused: values["writes-paused"] === true,
+							isPlan: values.run !== true,
+						}),
 						...unusable.map(({ code, text, advice }) => warning(code, text, advice)),
 						...unreachableServerWarnings(oldFollowers, await findReachableServers({ portState }, oldFollowers)),
 					];

@@ -76,7 +76,8 @@ describe("obstacles of a move", () => {
 	});
 });
 
-it("accepts a single old server once the user has paused its writers", () => {
+it("accepts a single old server once the user has paused its writers, and shows its plan before", () => {
 	const single = { ...from, servers: [server("old-1", true)] };
 	expect(findObstacles(single, to, new Map(), { areWritesPaused: true })).toEqual([]);
+	expect(findObstacles(single, to, new Map(), { isPlan: true })).toMatchObject([{ severity: "warning" }]);
 });

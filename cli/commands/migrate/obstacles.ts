@@ -20,11 +20,12 @@ export function findObstacles(
 	from: Side,
 	to: Side,
 	omitted: OmittedRecords,
-	{ areWritesPaused = false } = {},
+	{ areWritesPaused = false, isPlan = false } = {},
 ): readonly Finding[] {
 	return [
 		...settingsObstacles(from, to),
-		...oldServerObstacles(from, areWritesPaused),
+		...oldServerObstacles(from),
+		...(areWritesPaused ? [] : singleServerObstacles(from, isPlan)),
 		...newServerObstacles(from, to),
 		...serverCountWarnings(from, to),
 		...contentObstacles(from, to, omitted),
@@ -70,19 +71,22 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 	}
 }
 
+/** A plan copies nothing, so its programs may still write. */
+function* singleServerObstacles(from: Side, isPlan: boolean): Generator<Finding> {
+	if (from.servers.length !== 1) return;
+
+	const text = "a single old server accepts writes until it stops, and those that follow the copy would be lost";
+	yield (isPlan ? warning : critical)("ONE_OLD_SERVER", text, "pause the programs that write, and add -writes-paused");
+}
+
 /** Checks that the old servers can hand over their latest state and be stopped safely. */
-function* oldServerObstacles(from: Side, areWritesPaused: boolean): Generator<Finding> {
+function* oldServerObstacles(from: Side): Generator<Finding> {
 	if (!from.isLeader) {
 		const leader = from.servers.find(({ Leader }) => Leader);
 		const text = `${from.node} is not the leader of the old servers, so it may be missing the latest writes`;
 		const leaderHint = leader === undefined ? "" : `: ${leader.Node} (${parseHost(leader.Address)})`;
 		const advice = `pass the leader's HTTP address with -from${leaderHint}`;
 		yield critical("OLD_LEADER_NEEDED", text, advice);
-	}
-
-	if (from.servers.length === 1 && !areWritesPaused) {
-		const text = "a single old server accepts writes until it stops, and those that follow the copy would be lost";
-		yield critical("ONE_OLD_SERVER", text, "pause the programs that write, and add -writes-paused");
 	}
 
 	if (from.isOnEtcd) {
