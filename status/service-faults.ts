@@ -17,6 +17,8 @@ export interface Fault {
 	readonly reason: string;
 	/** Set if all routes of the service are down. */
 	readonly isTotal?: true;
+	/** For a fault of a route, the number of instances that all routes of its service have together. */
+	readonly routedCount?: number;
 }
 
 type Crash = Pick<Problem, "Code" | "Text" | "Reason" | "Services">;
@@ -32,12 +34,18 @@ export function findFaults(
 	const served = new Set(
 		routes.flatMap(({ Service, State }) => (State === "ok" || State === "degraded" ? Service : [])),
 	);
+	const routedCounts = new Map<string, number>();
+	for (const { Service, Total } of routes) routedCounts.set(Service, (routedCounts.get(Service) ?? 0) + Total);
+
 	const ofRoutes = routes.flatMap((route): readonly Fault[] => {
 		const kind = kindOfRouteFault(route);
 		const { Service: service, Address, Problems } = route;
-		return kind
-			? [{ service, kind, reason: Problems[0] ?? Address, ...(!served.has(service) && { isTotal: true }) }]
-			: [];
+		if (kind === undefined) return [];
+
+		const routedCount = routedCounts.get(service) ?? 0;
+		return [
+			{ service, kind, reason: Problems[0] ?? Address, routedCount, ...(!served.has(service) && { isTotal: true }) },
+		];
 	});
 	const ofEjections = listEjections(routes).map(
 		({ Service, Problem }): Fault => ({ service: Service, kind: "ejected", reason: Problem }),

@@ -103,7 +103,8 @@ export function classifyService(
 ): ServiceRow["state"] {
 	const { InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance, InstancesStarting = 0 } = counts;
 	const faults = withoutExplained(counts, allFaults);
-	if (faults.some(({ isTotal }) => isTotal)) return "DOWN";
+	// Instances without a route still serve the clients that find them through DNS.
+	if (faults.some(({ isTotal, routedCount = 0 }) => isTotal && routedCount >= InstanceCount)) return "DOWN";
 
 	// A container that keeps crashing starts forever, so it counts as down.
 	const startingCount = faults.some(({ kind }) => kind === "crash-loop") ? 0 : InstancesStarting;

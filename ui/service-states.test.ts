@@ -49,6 +49,14 @@ it.each<[string, keyof typeof uiStates, Setup]>([
 		"degraded",
 		{ counts: paused(1), routes: [route("down", "no-instance"), route("ok", "")] },
 	],
+	[
+		"an unserved route next to an instance without a route",
+		"degraded",
+		{
+			counts: { InstanceCount: 3, InstancesPassing: 2, InstancesMaintenance: 1 },
+			routes: [route("down", "no-instance")],
+		},
+	],
 	["all instances in maintenance", "maint", { counts: paused(2), routes: [route("down", "no-instance")] }],
 	["a route to starting instances", "starting", { counts: starting, routes: [route("down", "check-failing")] }],
 	["an ejection", "degraded", { routes: [route("degraded", "ejected", [ejected])] }],
