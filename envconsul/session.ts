@@ -24,7 +24,7 @@ export interface Session {
 	isDegraded(): boolean;
 	/** Returns Vault's responses, or undefined until there is one for every secret. */
 	secretResponses(): readonly SourceResponse[] | undefined;
-	/** Returns why the last keys of a source stay in use although they are gone or cannot be read, if that is so. */
+	/** Returns why the last keys of a source stay in use although the agent no longer has them, if that is so. */
 	problem(): string | undefined;
 	close(): void;
 }
@@ -71,7 +71,8 @@ export function openSession(options: {
 	const tool = {
 		name: "disco-env",
 		version: async () => (await import("../lib/version.ts")).version,
-		state: () => announcedState(config, responses, lastChange, options.problem()),
+		// A denial does not affect `/ready`, because the expiry of a shared token would fail all instances together.
+		state: () => announcedState(config, responses, lastChange, options.problem() ?? [...denials.values()][0]),
 	};
 
 	// Only a long-running disco-env announces its state to the agent, which shows it in the web UI.
@@ -164,7 +165,7 @@ export function openSession(options: {
 			const all = orderedResponses(secretSources, responses);
 			return all.length === secretSources.length ? all : undefined;
 		},
-		problem: () => [...lostKeys.values(), ...denials.values()][0],
+		problem: () => [...lostKeys.values()][0],
 		close() {
 			secretWatcher.close();
 			quiescence.cancel();

@@ -16,10 +16,11 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 	const expiries = secrets.expiries();
 	// A template that waits or has failed gives a more precise reason.
 	const isRendered = reports.every(({ state }) => state === "rendered");
-	const problem = isRendered ? findProblem(session) : undefined;
+	const nginxProblem = isRendered ? session.nginx.problem() : undefined;
+	const problem = isRendered ? (nginxProblem ?? findDenial(session)) : undefined;
 
 	const status: Status = {
-		Ready: isRendered && problem === undefined && haproxyProblem === undefined && routes?.Ready !== false,
+		Ready: isRendered && nginxProblem === undefined && haproxyProblem === undefined && routes?.Ready !== false,
 		Agent: client.address,
 		Watches: watches.size(),
 		WatchRestarts: health.restarts(),
@@ -37,11 +38,10 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 	return redactedStatus(status, (text) => secrets.redactor.redact(text));
 }
 
-/** Returns why files that are rendered no longer follow their data, or no longer have a reader. */
-function findProblem({ health, watches, haproxy, nginx }: PreparedSession): string | undefined {
-	if (health.hasDenial(watches.has) || haproxy.hasDenial)
-		return "a read is denied, so the files no longer follow changes; disco-template's log names the missing permission";
-	return nginx.problem();
+/** A denial does not affect `/ready`, because the expiry of a shared token would fail all instances together. */
+function findDenial({ health, watches, haproxy }: PreparedSession): string | undefined {
+	if (!health.hasDenial(watches.has) && !haproxy.hasDenial) return undefined;
+	return "a read is denied, so the files no longer follow changes; disco-template's log names the missing permission";
 }
 
 export function describeDestination({ group, members }: Unit): string {

@@ -63,7 +63,7 @@ export interface Status {
 	readonly Haproxy?: readonly HaproxyStatus[];
 	/** The reason why HAProxy keeps the program from being ready. */
 	readonly HaproxyProblem?: string;
-	/** Another reason why the program is not ready, although its files are rendered. */
+	/** Why the files no longer follow their data or no longer have a reader, although they are rendered. */
 	readonly Problem?: string;
 	/** Absent if the configuration has no `routes` block. */
 	readonly Balancer?: BalancerStatus | undefined;

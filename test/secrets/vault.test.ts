@@ -119,7 +119,7 @@ it("logs in with auto_auth, and keeps its child while Vault is sealed", async ()
 	expect([existsSync(path("id")), content("token")]).toEqual([false, expect.stringMatching(/^hvs\./)]);
 });
 
-it("is not ready while Vault refuses a secret that it has delivered before", async () => {
+it("stays ready, but has a problem, while Vault refuses a secret that it has delivered before", async () => {
 	const allow = (capability: string) =>
 		vault.call("sys/policies/acl/lost", { policy: `path "secret/*" { capabilities = ["${capability}"] }` });
 	await allow("read");
@@ -138,17 +138,18 @@ it("is not ready while Vault refuses a secret that it has delivered before", asy
 		Promise.all(ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/ready`)).status));
 	await expect.poll(readiness, { timeout: 30_000 }).toEqual([200, 200]);
 
-	// An outage of Vault is no denial, because all instances would fail their checks together.
+	const problem = async () => (await (await fetch(`http://127.0.0.1:${ports[0]}/v1/templates`)).json()).Problem;
 	vault.traffic.requests.length = 0;
 	vault.traffic.refuses = () => true;
 	await eventually("retries", () => count("data/lost") > 6);
-	expect(await readiness()).toEqual([200, 200]);
+	expect([await readiness(), await problem()]).toEqual([[200, 200], undefined]);
 	vault.traffic.refuses = () => false;
 
 	await allow("deny");
-	await expect.poll(readiness, { timeout: 30_000 }).toEqual([503, 503]);
+	await expect.poll(problem, { timeout: 30_000 }).toContain("a read is denied");
+	expect(await readiness()).toEqual([200, 200]);
 	await allow("read");
-	await expect.poll(readiness, { timeout: 30_000 }).toEqual([200, 200]);
+	await expect.poll(problem, { timeout: 30_000 }).toBeUndefined();
 });
 
 it("restarts without the lock of a rolling restart when the child's secret is about to end", async () => {
@@ -286,6 +287,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 		expect(text, name).not.toMatch(new RegExp(`${marker}|${rootToken}|PRIVATE KEY`));
 	}
 	expect(statSync(path("good")).mode & 0o777).toBe(0o600);
+	expect(outputs.templateLog?.match(/good contains secrets, so other users cannot read it/g)).toHaveLength(1);
 	expect([outputs.keys, outputs.cache]).toEqual([expect.stringContaining("blue"), expect.stringContaining("blue")]);
 	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(`+blue ${marker}-new`);
 });

@@ -109,7 +109,7 @@ describe("with a token", () => {
 		await shows("out", "81");
 	});
 
-	test("a tool that loses a permission is not ready until it returns, unless its prefix is optional", async () => {
+	test("a tool that loses a permission reports that until it returns, unless its prefix is optional", async () => {
 		const nodes = 'node_prefix "" { policy = "read" }';
 		const rules = `${nodes} service "web" { policy = "read" } key_prefix "app/" { policy = "read" }`;
 		const { secret, change } = await tokenWith(rules);
@@ -139,12 +139,12 @@ describe("with a token", () => {
 
 		await change(nodes);
 		await eventually("the optional prefix's denial", () => tools[3]?.program.output().includes("key:read"));
-		await expect.poll(readiness, patience).toEqual([503, 503, 503, 200]);
 		await expect.poll(announced, patience).toEqual([false, false, false, true]);
+		expect(await readiness()).toEqual([200, 200, 200, 200]);
 		expect(content("key.out")).toBe("green");
 
 		await change(rules);
-		await expect.poll(readiness, patience).toEqual([200, 200, 200, 200]);
+		await expect.poll(announced, patience).toEqual([true, true, true, true]);
 	}, 180_000);
 });
 
