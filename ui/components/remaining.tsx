@@ -75,7 +75,8 @@ async function countRemaining({ services, isAffected }: Withdrawal): Promise<Cou
 		counts.push(countRemainder(service, instances, liveStatus.peek().value?.Routes ?? [], isAffected));
 	});
 
-	// Sort the losses first, then by the fraction `left / all`, then by name. Cross-multiplying avoids a division by zero.
+	// Sort the losses first, then by the fraction `left / all`, then by name. Cross-multiplying avoids a division by
+	// zero.
 	counts.sort(
 		(a, b) =>
 			Number(b.isLast) - Number(a.isLast) || a.left * b.all - b.left * a.all || (a.service < b.service ? -1 : 1),

@@ -211,7 +211,8 @@ function confirmDrain(instance: Instance): void {
 		effect: (
 			<p>
 				Sends no new clients to {name}. Load balancers let its open connections finish. It then stays out of service
-				until you end its maintenance, or its container stops.
+				until you end its maintenance. A drain also ends with a deregistration, when the container stops, or when its
+				agent stops for more than a minute. Use maintenance to keep the instance out for longer.
 			</p>
 		),
 		withdrawal: withdrawalOf(instance),
@@ -231,7 +232,7 @@ function askToDeregister(instance: Instance): void {
 	const name = instanceName(instance);
 	// The effect depends on the status of the node's agent.
 	const effects = {
-		alive: `Removes ${name} and its checks from the agent on ${node}. If a configuration file defines it, remove it there too, or it returns when the agent restarts or reloads. A program that registered it, such as the registrator, may do so again.`,
+		alive: `Removes ${name} and its checks from the agent on ${node}. If a configuration file defines it, remove it there too, or it returns when the agent restarts or reloads. A program that registered it, such as the registrator, may do so again. It then returns without its drain.`,
 		failed: `Removes ${name} from the catalog, because the agent on ${node} has failed. If the agent returns, it registers the instance again.`,
 		none: `Removes ${name} from the catalog. The program that registered it may do so again.`,
 	};
