@@ -124,6 +124,56 @@ describe("the record of incidents", () => {
 		expect(run(30, [balancer("m1", ok)])).toEqual(["down 0 changed 25 ended 60: GET / returns 500"]);
 	});
 
+	describe("with causes that change before it is listed", () => {
+		const sick: RouteReport = { ...vacant, Cause: "check-failing", Problems: ["check fails"] };
+		const drained: RouteReport = { ...vacant, Problems: ["in maintenance"], Instances: [replica] };
+
+		it.each([
+			[sick, drained, vacant],
+			[drained, vacant, sick],
+			[vacant, sick, vacant],
+		])("lists each with its own time, in order (%#)", (first, second, third) => {
+			const { run } = leader();
+			expect([...run(15, [balancer("m1", first)]), ...run(10, [balancer("m1", second)])]).toEqual([]);
+			expect(run(60, [balancer("m1", third)])).toEqual([
+				`down 0: ${first.Problems}`,
+				`down 0 changed 15: ${second.Problems}`,
+				`down 0 changed 25: ${third.Problems}`,
+			]);
+		});
+
+		it("lists them even if the outage ends at once", () => {
+			const { run } = leader();
+			run(15, [balancer("m1", sick)]);
+			expect(run(20, [balancer("m1", drained)])).toEqual(["down 0: check fails"]);
+			expect(run(30, [balancer("m1", ok)])).toEqual([
+				"down 0 changed 15: in maintenance",
+				"down 0 changed 15 ended 35: in maintenance",
+			]);
+		});
+
+		it("forgets those of a gap that was too short to be listed", () => {
+			const { run } = leader();
+			run(15, [balancer("m1", sick)]);
+			run(5, [balancer("m1", ok)]);
+			expect(run(60, [balancer("m1", vacant)])).toEqual(["down 20: no instance"]);
+		});
+
+		it("stays small if they alternate", () => {
+			const { run } = leader();
+			const flap = () => [...run(5, [balancer("m1", sick)]), ...run(5, [balancer("m1", vacant)])];
+			expect(Array.from({ length: 100 }, flap).flat().length).toBeLessThan(15);
+		});
+
+		it("sees no new cause in a record of 0.9.0", () => {
+			const { run, recorded, changeLeader } = leader();
+			run(60, [balancer("m1", drained)]);
+			for (const [key, { HasInstances: _, ...old }] of recorded) recorded.set(key, old);
+			changeLeader();
+			expect(run(60, [balancer("m1", drained)])).toEqual([]);
+		});
+	});
+
 	it("records the return of one of two ejected instances", () => {
 		const { run, recorded } = leader();
 		const other = { ...replica, ID: "m1:shop-3:80", Ejected: true } as const;

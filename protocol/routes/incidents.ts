@@ -24,6 +24,8 @@ export interface Incident {
 	readonly State: "down" | "degraded";
 	readonly Since: string;
 	readonly Cause: RouteCause | undefined;
+	/** For the cause `no-instance`: whether instances exist, as during maintenance. 0.9.0 does not record it. */
+	readonly HasInstances?: boolean;
 	/** Set if the cause or the ejected instances have changed since the incident began: when that last happened. */
 	readonly ChangedAt?: string;
 	readonly Text: string;
@@ -133,7 +135,8 @@ export function parseIncident(text: string): Incident | undefined {
 		return undefined;
 	}
 
-	const { State, Since, Cause, ChangedAt, Text, Ejected, Service, Reporters, HasBreaks, EndedAt } = fields;
+	const { State, Since, Cause, HasInstances, ChangedAt, Text, Ejected, Service, Reporters, HasBreaks, EndedAt } =
+		fields;
 	if ((State !== "down" && State !== "degraded") || !isTime(Since) || typeof Text !== "string") return undefined;
 	if (!Array.isArray(Ejected) || !Array.isArray(Reporters)) return undefined;
 
@@ -144,6 +147,7 @@ export function parseIncident(text: string): Incident | undefined {
 		Text,
 		Ejected: Ejected.filter((name) => typeof name === "string"),
 		Reporters: Reporters.filter((each) => typeof each?.Node === "string" && typeof each.StartedAt === "string"),
+		...(typeof HasInstances === "boolean" && { HasInstances }),
 		...(HasBreaks === true && { HasBreaks }),
 		...(isTime(ChangedAt) && { ChangedAt }),
 		...(typeof Service === "string" && { Service }),

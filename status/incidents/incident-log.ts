@@ -43,6 +43,8 @@ const writesMax = 50;
 /** The maximum number of ejected instances, and of balancers, that an incident lists. */
 const namesMax = 10;
 const textLengthMax = 1_000;
+/** The maximum number of causes that are remembered from the time before an incident is stored. */
+const earlyCausesMax = 5;
 
 /** A write to an incident's key. */
 export interface IncidentWrite {
@@ -53,6 +55,12 @@ export interface IncidentWrite {
 	readonly note: string;
 }
 
+/** A cause as it was first observed, and when that was. */
+interface DatedCause {
+	readonly observed: Incident;
+	readonly sinceMs: number;
+}
+
 interface RouteHistory {
 	/**
 	 * Since when the status reports have disagreed with the stored record: they show an incident that is not stored yet,
@@ -61,8 +69,10 @@ interface RouteHistory {
 	differsSinceMs?: number | undefined;
 	/** When the route was last seen degraded. An outage began later, even if its instances were already failing. */
 	degradedMs?: number;
-	/** Since when the statuses have shown another cause than the stored incident, and which one. */
-	newCause?: { readonly observed: Incident; readonly sinceMs: number } | undefined;
+	/** The cause that the statuses have shown last. */
+	latestCause?: DatedCause;
+	/** The causes from before the incident was stored, oldest first. Each one stays here until it is stored. */
+	earlyCauses: readonly DatedCause[];
 	/** The time of the last write. */
 	writtenMs: number;
 	/** How often the route's incidents were updated, and how often they were closed. These counts lengthen the delays. */
@@ -109,13 +119,16 @@ export class IncidentLog {
 			if (write === undefined) continue;
 
 			history.writtenMs = nowMs;
-			if (write.note !== "") history.newCause = undefined;
 			if (write.incident?.EndedAt === undefined) history.differsSinceMs = undefined;
 			writes.push({ key, ...write });
 		}
 
 		// A problem that disappeared before it was recorded starts from zero if it returns.
-		for (const history of this.#previouslySeen) if (!seen.has(history)) history.differsSinceMs = undefined;
+		for (const history of this.#previouslySeen) {
+			if (seen.has(history)) continue;
+			history.differsSinceMs = undefined;
+			history.earlyCauses = [];
+		}
 		this.#previouslySeen = [...seen];
 		return writes;
 	}
@@ -128,7 +141,7 @@ export class IncidentLog {
 	}
 
 	#loadHistory(key: string, nowMs: number): RouteHistory {
-		const history = this.#histories.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
+		const history = this.#histories.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0, earlyCauses: [] };
 		if (nowMs - history.writtenMs > resetAfterMs) {
 			history.updates = 0;
 			history.ends = 0;
@@ -185,7 +198,13 @@ function recordProblem(
 	if (route === undefined || route.IsUnconfirmed) return undefined;
 
 	const observed = buildIncident(route, status, history.differsSinceMs ?? nowMs, history.degradedMs);
+	const { latestCause } = history;
+	const isSame = latestCause !== undefined && hasSameCause(latestCause.observed, observed);
+	history.latestCause = isSame ? latestCause : { observed, sinceMs: nowMs };
 	if (stored === undefined) return beginIncident(observed, history, nowMs);
+
+	const early = recordEarlyCause(stored, history);
+	if (early !== undefined) return early;
 
 	// A short break can fall between two status reports.
 	const hasServed = Date.parse(route.ServedAt ?? "") > Date.parse(stored.Since) + servedDelayMs;
@@ -225,6 +244,7 @@ function buildIncident(
 		State,
 		Since: new Date(State === "down" ? Math.max(sinceMs, degradedMs) : sinceMs).toISOString(),
 		Cause: isOnlyEjection ? "ejected" : route.Cause,
+		...(!isOnlyEjection && route.Cause === "no-instance" && { HasInstances: route.Instances.length > 0 }),
 		Text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
 		Ejected: State === "down" ? [] : Ejected.sort().slice(0, namesMax),
 		...(State === "degraded" && Ejected.length > 0 && { Service: route.Service }),
@@ -232,16 +252,56 @@ function buildIncident(
 	};
 }
 
-/** Returns the write that records a new incident, or undefined if its problem has not lasted long enough yet. */
+/**
+ * Returns the write that records a new incident with its first cause, or undefined if its problem has not lasted long
+ * enough yet.
+ */
 function beginIncident(observed: Incident, history: RouteHistory, nowMs: number) {
+	history.earlyCauses = withCause(history.earlyCauses, observed, nowMs);
+
 	// A busy leader may notice an outage late, but the balancers have dated it.
 	const sinceMs = observed.State === "down" ? Date.parse(observed.Since) : history.differsSinceMs;
 	const lastedMs = nowMs - (sinceMs ?? nowMs);
 	if (!isDetectedFromTraffic(observed.Cause) && lastedMs < durationMsMin) return undefined;
 
-	const { ended } = history;
-	const continues = ended !== undefined && isRelapse(observed, ended.incident, ended.atMs);
-	const incident = continues ? asRelapse(observed, ended.incident) : observed;
+	const { ended, earlyCauses } = history;
+	const first = { ...(earlyCauses[0]?.observed ?? observed), Since: observed.Since, Reporters: observed.Reporters };
+	const continues = ended !== undefined && isRelapse(first, ended.incident, ended.atMs);
+	const incident = continues ? asRelapse(first, ended.incident) : first;
+	return { incident, note: incidentNote(incident) };
+}
+
+/**
+ * Appends the observed cause if it is new. Causes of another state, and a certificate problem that is over, belong to
+ * another incident and are dropped.
+ */
+function withCause(causes: readonly DatedCause[], observed: Incident, nowMs: number): readonly DatedCause[] {
+	const own = causes.filter(
+		({ observed: { State, Cause } }) =>
+			State === observed.State && (Cause !== "certificate" || Cause === observed.Cause),
+	);
+	const last = own.at(-1);
+	if (last !== undefined && hasSameCause(last.observed, observed)) return own;
+	return [...own.slice(0, earlyCausesMax - 1), { observed, sinceMs: nowMs }];
+}
+
+/** Returns the write for the next cause from before the incident was stored, if one is left. */
+function recordEarlyCause(stored: Incident, history: RouteHistory) {
+	const index = history.earlyCauses.findIndex(({ observed }) => !hasSameCause(observed, stored));
+	history.earlyCauses = index < 0 ? [] : history.earlyCauses.slice(index);
+
+	const [next] = history.earlyCauses;
+	return next && changeCause(stored, { ...next.observed, Reporters: stored.Reporters }, next.sinceMs);
+}
+
+function changeCause({ Since, HasBreaks, EndedAt }: Incident, observed: Incident, changedMs: number) {
+	const incident = {
+		...observed,
+		Since,
+		ChangedAt: new Date(changedMs).toISOString(),
+		...(HasBreaks && { HasBreaks }),
+		...(EndedAt && { EndedAt }),
+	};
 	return { incident, note: incidentNote(incident) };
 }
 
@@ -250,7 +310,8 @@ function asRelapse(observed: Incident, { Since, ChangedAt }: Incident): Incident
 }
 
 function hasSameCause(a: Incident, b: Incident): boolean {
-	return a.Cause === b.Cause && isDeepStrictEqual(a.Ejected, b.Ejected);
+	const hasSameInstances = (a.HasInstances ?? b.HasInstances) === (b.HasInstances ?? a.HasInstances);
+	return a.Cause === b.Cause && hasSameInstances && isDeepStrictEqual(a.Ejected, b.Ejected);
 }
 
 /** Returns whether an incident is a recurrence of one that ended shortly before. */
@@ -277,25 +338,15 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 
 	if (observed.State !== stored.State) return { incident: observed, note: incidentNote(observed) };
 
-	// The write may be delayed, so remember when the cause changed.
 	const hasNewCause = !hasSameCause(observed, stored);
-	const { newCause } = history;
-	const changedMs = newCause !== undefined && hasSameCause(newCause.observed, observed) ? newCause.sinceMs : nowMs;
-	history.newCause = hasNewCause ? { observed, sinceMs: changedMs } : undefined;
 	if (!hasNewCause && isDeepStrictEqual(observed.Reporters, stored.Reporters)) return undefined;
 	if (nowMs - history.writtenMs < backoffMs(updateDelay, history.updates + 1)) return undefined;
 
 	history.updates++;
 	if (!hasNewCause) return { incident: { ...stored, Reporters: observed.Reporters }, note: "" };
 
-	const { Since, HasBreaks } = stored;
-	const incident = {
-		...observed,
-		Since,
-		ChangedAt: new Date(changedMs).toISOString(),
-		...(HasBreaks && { HasBreaks }),
-	};
-	return { incident, note: incidentNote(incident) };
+	// The write may have been delayed, so it has the time at which the cause changed.
+	return changeCause(stored, observed, history.latestCause?.sinceMs ?? nowMs);
 }
 
 /**
@@ -307,6 +358,9 @@ function endIncident(incident: Incident, history: RouteHistory, exists: () => bo
 	if (history.differsSinceMs === undefined) return undefined;
 	if (incident.EndedAt === undefined)
 		return { incident: { ...incident, EndedAt: new Date(history.differsSinceMs).toISOString() }, note: "" };
+
+	const early = recordEarlyCause(incident, history);
+	if (early !== undefined) return early;
 
 	const atMs = Date.parse(incident.EndedAt);
 	if (nowMs - atMs < backoffMs(closeDelay, history.ends + 1)) return undefined;
@@ -320,6 +374,7 @@ function endIncident(incident: Incident, history: RouteHistory, exists: () => bo
  */
 function closeIncident(incident: Incident, history: RouteHistory, Kind: "ended" | "removed", atMs: number) {
 	history.ends++;
+	history.earlyCauses = [];
 	history.ended = { incident, atMs };
 
 	const End = { Kind, Time: new Date(atMs).toISOString() };
