@@ -41,8 +41,11 @@ export function Outputs({ checks }: { readonly checks: readonly Check[] }) {
 	);
 }
 
-/** Returns the reason why the worst check is failing, or an empty string if none has failed. */
+/**
+ * Returns the reason for a maintenance, or else why the worst check is failing, or an empty string if none has failed.
+ */
 export function worstReason(checks: readonly Check[]): string {
-	const [worst] = worstFirst(checks.filter((check) => !["passing", "starting"].includes(stateOfCheck(check))));
+	const failing = worstFirst(checks.filter((check) => !["passing", "starting"].includes(stateOfCheck(check))));
+	const worst = failing.find((check) => stateOfCheck(check) === "maintenance") ?? failing[0];
 	return worst === undefined ? "" : reasonOfCheck(worst.Output ?? "", worst.Notes ?? "", checkName(worst));
 }

@@ -22,8 +22,13 @@ export function buildNodeStates(
 	const present = summaries.map((summary): NodeState => {
 		const { Node: name, Address: address, Reason: reason, ChangedAt: changed } = summary;
 		const state = summary.Starting ? "starting" : summary.Status;
+		const isLost = lost.some((server) => server.name === name);
 		const changedAt = changed === undefined ? undefined : Date.parse(changed);
-		return { name, address, state, reason, changedAt, summary, isLost: lost.some((server) => server.name === name) };
+		const node = { name, address, changedAt, summary, isLost };
+		// Maintenance does not excuse a server from the quorum.
+		if (isLost && state === "maintenance")
+			return { ...node, state: "critical", reason: "Stopped responding while in maintenance" };
+		return { ...node, state, reason };
 	});
 
 	const removed = lost
