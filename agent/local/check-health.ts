@@ -3,6 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { CheckStatus } from "../../protocol/api/index.ts";
 import { awaitsFirstResult } from "../../protocol/api/instance-state.ts";
+import { isPauseCheck } from "../../protocol/catalog/container-instances.ts";
 import { type CheckContent, isNoResultMark, noResultMark } from "../endpoints/index.ts";
 import { outputSizeBytesDefault } from "../util/probe-plan.ts";
 import { type AliasCheckOptions, createAliasChecks } from "./alias-checks.ts";
@@ -157,14 +158,14 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 
 	return {
 		add(requestedCheck, { restored, hasResult = false }) {
-			const { checkId, serviceId, status, output } = requestedCheck.current;
+			const { checkId, serviceId, status, output, notes } = requestedCheck.current;
 			const previous = table.checks.get(checkId)?.current;
 			const previousServiceId = previous?.serviceId ?? serviceId;
 
-			// A check that is registered again keeps its result. Maintenance never gets one.
+			// A check that is registered again keeps its result. Maintenance never gets one, and a pause is one.
 			const isFresh = previous === undefined ? !hasResult : isNoResultMark(previous.definition);
-			const isAwaited =
-				isFresh && status === "critical" && output === "" && requestedCheck.registered.kind !== "maintenance";
+			const needsResult = requestedCheck.registered.kind !== "maintenance" && !isPauseCheck(checkId, notes);
+			const isAwaited = isFresh && status === "critical" && output === "" && needsResult;
 			const marked = { ...requestedCheck, current: withMark(requestedCheck.current, isAwaited) };
 			const check = withOutputLimit(marked, options.outputSizeBytesMax ?? outputSizeBytesDefault);
 

@@ -175,6 +175,13 @@ describe("local agent", () => {
 			expect(await findStarting()).toEqual([]);
 		});
 
+		it("is not kept for the check of a paused container", async () => {
+			const agent = await start();
+			await register(agent, service("s"), [plan({ checkId: "docker:s", notes: "paused" })], api);
+			await register(agent, service("t"), [plan({ checkId: "docker:t" }), plan({ notes: "paused" })], api);
+			expect(await findStarting()).toEqual(["docker:t", "service:t"]);
+		});
+
 		it("does not return when the agent restarts after a TTL has expired", async () => {
 			const store = createDiskStore(new FakeDisk(), "/data");
 			const agent = await start({ store });

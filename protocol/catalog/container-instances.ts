@@ -49,6 +49,11 @@ export function isStartingCheck(check: Readonly<Record<"CheckID" | "Status" | "O
 /** Docker's status of a paused container, which the same check reports even without a HEALTHCHECK. */
 export const pausedOutput = "paused";
 
+/** Returns whether a check exists only because its container is paused. Such a check awaits no first result. */
+export function isPauseCheck(checkId: string, notes: string): boolean {
+	return checkId.startsWith(healthCheckPrefix) && notes === pausedOutput;
+}
+
 /** The name to show if Docker's own state of a container keeps it from serving. */
 export const containerStateName = "State of the container";
 

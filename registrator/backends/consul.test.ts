@@ -42,6 +42,24 @@ test.each([
 	expect([[...((await conditions?.draining()) ?? [])], ended]).toEqual([expected, expected]);
 });
 
+test("a pause adds and removes only a check of its own, which is not called a HEALTHCHECK", async () => {
+	const [bodies, removed]: [unknown[], string[]] = [[], []];
+	const agent = {
+		registerService: async (body: unknown) => void bodies.push(body),
+		deregisterCheck: async (id: string) => void removed.push(id),
+	};
+	const backend = createConsulBackend({ agent } as unknown as Client, { isLongRunning: true });
+	const service = { ...registration("web", 80), id: "web", check: { TTL: "1m" } };
+
+	await backend.register(service);
+	await backend.register({ ...service, health: { status: "critical", output: "paused", isOnlyPause: true } });
+	await backend.register(service);
+	expect(removed).toEqual(["docker:web"]);
+	expect(bodies[1]).toMatchObject({
+		Checks: [{ CheckID: "service:web" }, { Name: "State of the container", Notes: "paused" }],
+	});
+});
+
 const changes = {
 	name: "other",
 	tags: ["a"],

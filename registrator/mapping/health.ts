@@ -7,6 +7,8 @@ export interface ServiceHealth {
 	readonly status: "passing" | "critical";
 	/** Docker's name for the state, and the output of the last probe. */
 	readonly output: string;
+	/** Set if no HEALTHCHECK is mirrored, so that the check exists only while the container is paused. */
+	readonly isOnlyPause?: true;
 }
 
 /** Maximum length of a probe's output; Docker itself keeps 4,096 bytes. */
@@ -21,8 +23,9 @@ const outputCharactersMax = 4096;
  */
 export function serviceHealth(container: Container, metadata: Metadata): ServiceHealth | undefined {
 	const { health, paused } = container;
-	if (paused) return { status: "critical", output: pausedOutput };
-	if (health === undefined || isOff(metadataValue(metadata, "check_docker"))) return undefined;
+	const isMirrored = health !== undefined && !isOff(metadataValue(metadata, "check_docker"));
+	if (paused) return { status: "critical", output: pausedOutput, ...(!isMirrored && { isOnlyPause: true }) };
+	if (!isMirrored) return undefined;
 
 	return {
 		status: health.state === "healthy" ? "passing" : "critical",

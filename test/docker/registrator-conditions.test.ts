@@ -151,12 +151,13 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		expect(await checks()).toEqual({});
 	});
 
-	it("a pause leaves no copy of a labelled check behind", async () => {
+	it("a pause keeps the ID of a labelled check", async () => {
 		const checkIds = async () => Object.keys(await checks()).sort();
 		await run("rt-one", "--expose", "80", "-e", "SERVICE_CHECK_TTL=1h");
 		await expect.poll(checkIds).toEqual([`service:${id}`]);
 		await succeed("docker", ["pause", "rt-one"]);
-		await expect.poll(checkIds).toEqual([`docker:${id}`, `service:${id}:1`]);
+		await expect.poll(checkIds).toEqual([`docker:${id}`, `service:${id}`]);
+		await expect.poll(async () => (await checks())[`docker:${id}`]?.Output).toBe("paused");
 		await succeed("docker", ["unpause", "rt-one"]);
 		await expect.poll(checkIds).toEqual([`service:${id}`]);
 	});
