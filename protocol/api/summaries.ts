@@ -76,7 +76,7 @@ export interface BriefNodeSummary extends Pick<NodeRecord, "ID" | "Node" | "Addr
 	readonly Starting?: true;
 	/** When a status last changed, or something was added or removed. Absent if that is not known. */
 	readonly ChangedAt?: string;
-	/** Why the worst of the node's own checks fails, on one line. Empty if all of them pass. */
+	/** Why the node is in maintenance, or else why its worst check fails, on one line. Empty if all of them pass. */
 	readonly Reason: string;
 	readonly ServiceCount: number;
 	/** Number of instances that are down because of their own checks or the node's. Those in maintenance do not count. */

@@ -17,3 +17,9 @@ it.each([
 	const { Status, Starting, ServicesCritical } = summarizeNode(record, undefined);
 	expect([Status, Starting, ServicesCritical]).toEqual(["critical", isStarting, downCount]);
 });
+
+it("gives the reason for a node's maintenance, even if a check fails", () => {
+	const checks = [check("disk", "critical"), { ...check("_node_maintenance", "critical"), notes: "new disk" }];
+	const record = { node: { node: "n1" }, services: [], checks } as unknown as NodeInfoRecord;
+	expect(summarizeNode(record, undefined)).toMatchObject({ Status: "maintenance", Reason: "new disk" });
+});

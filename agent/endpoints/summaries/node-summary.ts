@@ -1,4 +1,4 @@
-import type { BriefNodeSummary, HealthState } from "../../../protocol/api/index.ts";
+import { type BriefNodeSummary, type HealthState, isMaintenanceCheck } from "../../../protocol/api/index.ts";
 import { type CheckRecord, isStarting, type NodeInfoRecord } from "../../state/index.ts";
 import { changedAtField, failureReason, nodeState } from "./health.ts";
 
@@ -9,6 +9,7 @@ export function summarizeNode(
 ): BriefNodeSummary {
 	const nodeChecks = checks.filter(({ serviceId }) => serviceId === "");
 	const isOnlyStarting = nodeState(nodeChecks.filter((check) => !isStarting(check))) !== nodeState(nodeChecks);
+	const maintenance = nodeChecks.filter(({ checkId }) => isMaintenanceCheck(checkId));
 	return Object.freeze({
 		ID: node.id,
 		Node: node.node,
@@ -17,7 +18,7 @@ export function summarizeNode(
 		Status: nodeState(nodeChecks),
 		...(isOnlyStarting && { Starting: true as const }),
 		...changedAtField(changedMs),
-		Reason: failureReason(nodeChecks),
+		Reason: failureReason(maintenance) || failureReason(nodeChecks),
 		ServiceCount: services.length,
 		ServicesCritical: countCriticalServices(services, checks, nodeChecks),
 	});
