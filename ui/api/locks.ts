@@ -107,13 +107,15 @@ export async function restoreLock(key: string, session: string): Promise<void> {
  */
 async function changeLock(verb: "lock" | "unlock", key: string, session: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
-		const readRequest = JSON.stringify([{ KV: { Verb: "get", Key: key } }]);
+		// Unlike `get`, this verb does not fail for a missing key. It returns a record with the index 0.
+		const readRequest = JSON.stringify([{ KV: { Verb: "get-or-empty", Key: key } }]);
 		const { Results: results } = parseWithFlags(await sendWrite("PUT", "v1/txn", readRequest)) as {
 			readonly Results: readonly { readonly KV: KeyRecord }[];
 		};
 
 		const record = results[0]?.KV;
-		if (record === undefined) throw new Error(`${key} no longer exists.`);
+		if (record === undefined || record.ModifyIndex === 0)
+			throw new Error(`${key} no longer exists. Its holder may have stopped and deleted it.`);
 		const holder = record.Session ?? "";
 		if (holder !== "" && holder !== session) throw new Error(`Another session now holds ${key}.`);
 		if (verb === "unlock" && holder === "") return;
@@ -131,7 +133,14 @@ async function changeLock(verb: "lock" | "unlock", key: string, session: string)
 			return;
 		} catch (error) {
 			const isConflict = error instanceof StatusError && error.status === 409;
-			if (!isConflict || attempt === attemptsMax) throw error;
+			if (!isConflict) throw error;
+			if (attempt === attemptsMax) throw new Error(`The agent refused to ${verb} ${key}: ${rollbackCause(error)}`);
 		}
 	}
+}
+
+/** Returns why the agent has refused a transaction. Its response is JSON, unless it was cut off or a proxy sent it. */
+function rollbackCause({ message }: StatusError): string {
+	const [, quoted] = /"What":\s*("(?:[^"\\]|\\.)*")/.exec(message) ?? [];
+	return quoted === undefined ? message : (JSON.parse(quoted) as string);
 }

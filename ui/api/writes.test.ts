@@ -155,12 +155,25 @@ test.each([
 	const writes: string[] = [];
 	stubAgent(({ init }) => {
 		const body = init.body as string;
-		return body.includes('"get"') ? new Response(record) : failure(statuses[writes.push(body) - 1] ?? 500);
+		return body.includes('"get-or-empty"') ? new Response(record) : failure(statuses[writes.push(body) - 1] ?? 500);
 	});
 
 	expect(await outcomeOf(change("k", "mine"))).toContain(outcome);
 	expect(writes).toHaveLength(statuses.length);
 	for (const body of writes) expect(body).toMatch(new RegExp(`"check-index".*"Index":7.*"YQ==","Flags":${lockFlags},`));
+});
+
+test.each([
+	["its key was deleted", 0, "Error: k no longer exists. Its holder may have stopped and deleted it."],
+	["its session has ended", 7, 'Error: The agent refused to lock k: invalid session "mine"'],
+])("a lock is not restored if %s", async (_, ModifyIndex, outcome) => {
+	const rollback = JSON.stringify({ Results: null, Errors: [{ OpIndex: 1, What: 'invalid session "mine"' }] });
+	stubAgent(({ init }) =>
+		(init.body as string).includes('"get-or-empty"')
+			? { Results: [{ KV: { Value: null, Flags: 0, ModifyIndex } }] }
+			: new Response(rollback, { status: 409 }),
+	);
+	expect(await outcomeOf(restoreLock("k", "mine"))).toBe(outcome);
 });
 
 test("a query whose definition cannot be kept for Undo is not deleted", async () => {

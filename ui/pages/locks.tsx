@@ -198,8 +198,9 @@ function confirmRelease(name: string, session: SessionLocks): void {
 		title: `Release ${name}`,
 		effect: (
 			<p>
-				Takes the lock away from {sessionTitle(session)} on {node}. Others can acquire it immediately. The current
-				holder may keep running without noticing.
+				Takes the lock away from {sessionTitle(session)} on {node}. Others can acquire it immediately. If the holder is{" "}
+				<code>disco lock</code>, it stops its command, and Undo cannot start that again. Other programs may keep running
+				without noticing.
 			</p>
 		),
 		verb: "Release",
