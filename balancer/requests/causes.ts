@@ -1,7 +1,7 @@
 import { isPrivate } from "../routes/private-names.ts";
 import type { Route } from "../routes/types.ts";
 import type { LogLine } from "./log-line.ts";
-import { detectSymptom } from "./symptoms.ts";
+import { detectSymptom, hasLeftDuringHold } from "./symptoms.ts";
 
 /**
  * Explains HAProxy's termination states. The first letter indicates who ended the request (an uppercase S or C is an
@@ -103,6 +103,8 @@ function describeRule(rule: string, status: number): string {
 /** Returns why a request that the balancer accepted has failed, or an empty string if it succeeded. */
 function describeAcceptedRequest(line: LogLine): string {
 	const { termination, status, server } = line;
+
+	if (hasLeftDuringHold(line)) return "the client gave up while the balancer was waiting for an instance (ROUTE_HOLD)";
 
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
 	if (server === "hold" || (server === "" && termination === "SC")) return noInstance;

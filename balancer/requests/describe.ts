@@ -7,7 +7,7 @@ import { lookupPath, matchRoute } from "../routes/match.ts";
 import type { Route } from "../routes/types.ts";
 import { describeCause } from "./causes.ts";
 import type { LogLine } from "./log-line.ts";
-import { hasLeftWithoutResponse } from "./symptoms.ts";
+import { hasLeftDuringHold, hasLeftWithoutResponse } from "./symptoms.ts";
 
 /** One request in this balancer's part of `disco routes log`. */
 export type RequestRecord = BalancerLog["Requests"][number];
@@ -26,7 +26,7 @@ export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): 
 		Route: route === undefined ? "" : routeAddressText(route.address),
 		// A service that is served by its name has no route, and its backend is called `SERVICE_backend`.
 		Service: route?.service ?? /^(.+)_backend$/.exec(line.backend)?.[1] ?? "",
-		Instance: instanceLabel(line.server, route),
+		Instance: hasLeftDuringHold(line) ? "" : instanceLabel(line.server, route),
 		Termination: line.termination,
 		Cause: describeCause(line, route),
 	};

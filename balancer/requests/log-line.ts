@@ -28,6 +28,8 @@ export interface LogLine {
 	readonly sentBytes: number | undefined;
 	/** The `Content-Length` of the request; 0 if it has none, or if the template does not send it. */
 	readonly bodyBytes: number;
+	/** The part of `durationMs` until hold.lua released the request; undefined if it was not held. */
+	readonly heldMs: number | undefined;
 }
 
 const pathLengthMax = 200;
@@ -36,6 +38,8 @@ const methodLengthMax = 20;
 /** Matches a request's syslog line, and captures its time, its fields, the open requests and its two sizes. */
 const requestLinePattern =
 	/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d*)[^"]*(?:" sent="(\d+)(?:" length="(\d+))?)?)?/;
+/** Matches the rest of a held request's record, and captures HAProxy's timer `TR`, which includes the hold. */
+const heldPattern = /^[^\]]* held="\d+ (\d+)"/;
 /** Matches the placeholders that HAProxy logs for a field without a value. */
 const emptyFieldPattern = /^(?:-|<BADREQ>|<NOSRV>)$/;
 
@@ -43,14 +47,15 @@ const emptyFieldPattern = /^(?:-|<BADREQ>|<NOSRV>)$/;
  * Parses a request record. Returns undefined for other lines, such as HAProxy's notices.
  *
  * The record is the structured data of a syslog line (RFC 5424):
- * `[disco r="FIELDS" open="COUNT" sent="BYTES" length="BYTES"]`.
+ * `[disco r="FIELDS" open="COUNT" sent="BYTES" length="BYTES" held="SINCE MILLISECONDS"]`.
  *
  * The fields are separated by spaces, and `-` stands for an empty one. Their positions are: 0 client, 1 termination
  * state, 2 backend, 3 server, 4 banned, 5 rule, 6 outsider, 7 status, 8 duration, 9 host in hex, 10 scheme, 11 method,
  * 12 path. For a TCP connection, 11 is the frontend and 12 the port.
  */
 export function parseLogLine(line: string): LogLine | undefined {
-	const [, time = "", record = "", openCount = 0, sentBytes, bodyBytes = 0] = requestLinePattern.exec(line) ?? [];
+	const [start = "", time = "", record = "", openCount = 0, sentBytes, bodyBytes = 0] =
+		requestLinePattern.exec(line) ?? [];
 	const fields = record.split(" ").map((text) => (emptyFieldPattern.test(text) ? "" : text));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 
@@ -58,6 +63,7 @@ export function parseLogLine(line: string): LogLine | undefined {
 	const numberField = (position: number) => Math.max(Number(field(position)) || 0, 0);
 	const isConnection = field(10) === "tcp";
 	const path = isConnection ? "" : decodePath(field(12));
+	const [, heldMs] = heldPattern.exec(line.slice(start.length)) ?? [];
 
 	return {
 		time: new Date(time).toISOString(),
@@ -78,6 +84,7 @@ export function parseLogLine(line: string): LogLine | undefined {
 		backendOpen: Number(openCount),
 		sentBytes: sentBytes === undefined ? undefined : Number(sentBytes),
 		bodyBytes: Number(bodyBytes),
+		heldMs: heldMs === undefined ? undefined : Number(heldMs),
 	};
 }
 

@@ -37,6 +37,7 @@ export function detectSymptom(line: LogLine): Symptom | undefined {
 	if (foundNoInstance) return hasClientLeft && !hasWaited ? undefined : "hold-expired";
 	if (server === "") return undefined;
 
+	if (hasLeftDuringHold(line)) return hasWaited ? "left-during-hold" : "cancelled";
 	if (hasClientLeft) return hasWaited && !mayBeUpload(line) ? "abandoned" : "cancelled";
 	if (endedByClient.test(termination) && status < 500) return undefined;
 	if (status >= 500 || serverGaveNoValidResponse.test(termination)) return "failed";
@@ -50,6 +51,14 @@ export function detectSymptom(line: LogLine): Symptom | undefined {
 
 function mayBeUpload({ method, sentBytes = Infinity, bodyBytes }: LogLine): boolean {
 	return method !== "GET" && (sentBytes > uploadBytesMin || sentBytes < bodyBytes);
+}
+
+/**
+ * Returns whether the client left while its request was held (`ROUTE_HOLD`). HAProxy often notices that only after the
+ * release, and then logs the instance that it has just chosen, although that had no time to respond.
+ */
+export function hasLeftDuringHold({ termination, durationMs, heldMs }: LogLine): boolean {
+	return heldMs !== undefined && clientLeftWhileWaiting.test(termination) && durationMs - heldMs < abandonedAfterMs;
 }
 
 /** Returns whether the client left before it got a response. HAProxy logs that as 400, although it sends nothing. */

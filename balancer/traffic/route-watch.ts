@@ -84,11 +84,15 @@ export class RouteWatch {
 	requestFailed(request: FailedRequest, symptom: Symptom, nowMs: number): void {
 		if (!isHttp(this.#served.route)) return;
 
-		if (symptom === "abandoned" || symptom === "cancelled") {
+		if (symptom === "abandoned" || symptom === "cancelled" || symptom === "left-during-hold") {
 			const instance = this.meter.instances.get(instanceSuffix(request.server, this.#served.backend.servers));
 			instance?.tally.addDeparture(symptom === "abandoned" ? request.durationMs : 0);
 		}
 		if (symptom === "cancelled") return;
+		if (symptom === "left-during-hold") {
+			this.meter.addGiveUp(undefined, { wasConnected: request.termination !== "CC" });
+			return;
+		}
 
 		this.health.requestFailed(request, symptom, nowMs);
 		if (this.#mayEject) this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#lastReadAtMs + earlyReadingMs));

@@ -12,6 +12,8 @@ export type Symptom =
 	| "cancelled"
 	/** The request waited for an instance (`ROUTE_HOLD`), but none became available. */
 	| "hold-expired"
+	/** The client left while its request was held. The route has lost a visitor, but the instance is not to blame. */
+	| "left-during-hold"
 	/** The forward auth service has failed or did not respond. */
 	| "login-failed"
 	/** The client left while it was waiting for the forward auth service. */
