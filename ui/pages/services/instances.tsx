@@ -28,8 +28,9 @@ import {
 import { severity } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import type { Span } from "../../spans.ts";
-import { capitalize, pluralize } from "../../words.ts";
+import { capitalize } from "../../words.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
+import { countPassing } from "./count-passing.ts";
 import { buildLostRows, type InstanceRow, instanceAddress, toInstanceRow } from "./instance-rows.ts";
 
 /** Maximum number of unhealthy instances that start expanded. */
@@ -197,8 +198,7 @@ function Details({ entry }: { readonly entry: BriefEntry }) {
 			<div class="actions">
 				<p>
 					<code>{service.ID}</code> on <a href={linkTo("nodes", node.Node)}>{node.Node}</a> passes{" "}
-					{checks.length - failing.length} of {pluralize(checks.length, "check")}, and has weight {weightOf(entry)}.{" "}
-					<code class="narrow">{address}</code>
+					{countPassing(checks)}, and has weight {weightOf(entry)}. <code class="narrow">{address}</code>
 					<CopyButton text={address} label="Copy the address" />
 				</p>
 				<DashboardLink
