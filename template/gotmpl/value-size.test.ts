@@ -22,6 +22,13 @@ it.each<[string, unknown]>([
 	expect(() => walkable([...list, 0] as never)).toThrow('(limit "values")');
 });
 
+it("limits the length of a text only inside a list or map, and stops at the first part that is too much", () => {
+	// V8 does not allocate the characters of a repeated text until they are read.
+	const text = typed("x".repeat(64 * 5_000_000));
+	expect(() => walkable(text as never)).not.toThrow();
+	expect(() => walkable([text, nest(1_001)] as never)).toThrow('(limit "values")');
+});
+
 it("accepts 1,000 levels, and not one more", () => {
 	expect(() => walkable(nest(1_000) as never)).not.toThrow();
 	expect(() => walkable(nest(1_001) as never)).toThrow('(limit "valueDepth")');

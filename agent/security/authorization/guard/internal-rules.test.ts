@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { nodeClock } from "../../../../lib/node/index.ts";
 import {
 	checkContent,
 	read,
@@ -7,6 +8,7 @@ import {
 	startServer,
 	write,
 } from "../../../datacenter/testing/test-server.ts";
+import { nodeDigests } from "../../../endpoints/index.ts";
 import { internalRules } from "./internal-rules.ts";
 import { neededBy, requesterWith, runStep, textFilters } from "./testing/rule-steps.ts";
 
@@ -54,6 +56,30 @@ test("what one token may see of a node is not shown to another", async () => {
 	expect(await runStep(internalRules.nodeInfo, "redact", requesterWith(""), { value: n1 })).toEqual({
 		filteredByAcls: true,
 	});
+});
+
+test("the readable part of a node is computed once for the same permissions", () => {
+	const [by, value] = [reader(), info("n1", ["db", "web"])];
+	const view = () => (runStep(internalRules.nodeInfo, "redact", by, { value }) as { value: unknown }).value;
+	expect(view()).toBe(view());
+});
+
+test("a short dump is filtered immediately, and a long one waits for all of its time slices", async () => {
+	const db = instance("n1", "db");
+	expect(shown("serviceDump", [[db, web]])).toEqual({ value: [[web]], filteredByAcls: true });
+
+	// Each time slice ends after its first step.
+	let nowMs = 0;
+	const clock = vi.spyOn(nodeClock, "monotonicMs").mockImplementation(() => (nowMs += 10));
+	onTestFinished(() => clock.mockRestore());
+	const long = [...Array.from({ length: 5_000 }, () => db), web];
+	expect(await shown("serviceDump", [long, [web, web]])).toEqual({ value: [[web], [web, web]], filteredByAcls: true });
+});
+
+test("a summary without a time of change gets none when it is recomputed", async () => {
+	const [all, readable] = [info("n1", ["db", "web"], []), info("n1", ["web"], [])];
+	const value = await nodeDigests.all([readable as never]);
+	expect(await shown("nodeSummaries", await nodeDigests.all([all as never]))).toEqual({ value, filteredByAcls: true });
 });
 
 test("the overview needs operator:read", () => {
