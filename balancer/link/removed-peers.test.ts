@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { symlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
@@ -73,6 +74,12 @@ test("closes only the removed machine's streams, in all workers, even if another
 	expect(previous.deleted).toContain("peer://a.link/");
 });
 
+test("spares a stream that did not come from a client", async () => {
+	const previous = startWorker();
+	previous.streams.set("0x5", ["GLOBAL", "unix:1", "10.0.0.2:8303"]);
+	expect(await disconnect(previous)).toEqual([undefined, "0x2,0x4", "0x2,0x4,0x5"]);
+});
+
 test("spares the connections to a new machine at the same address", async () => {
 	const peers = [{ ...m2, name: "new.link" }];
 	expect(await disconnect(startWorker(), peers)).toEqual([undefined, "0x2,0x3,0x4", "0x2,0x3,0x4"]);
@@ -123,6 +130,25 @@ test.each([
 	expect([await result, current.deleted]).toEqual([expect.stringContaining(reason), []]);
 });
 
+test.each([
+	[600_000, undefined],
+	[600_001, "HAPROXY_TIMEOUT"],
+])("if a sweep fails after %d ms and the next would succeed, the error is %s", async (elapsedMs, code) => {
+	const clock = new FakeClock();
+	const previousWorkers = async () => {
+		if (clock.monotonicMs() >= elapsedMs) return [];
+		clock.advance(elapsedMs);
+		throw new Error("silent");
+	};
+	const processes = { proxy: { ask: startWorker().send, knowsBackend: () => false }, mapPath: "map", previousWorkers };
+
+	const { signal } = new AbortController();
+	const result = disconnectRemovedPeer(traces, () => [], processes, { clock, signal }).catch((error) => error.code);
+	await new Promise(setImmediate);
+	await clock.advanceAsync(1_000);
+	expect(await result).toBe(code);
+});
+
 test("finds the old workers of the master, and all workers of retired masters", async () => {
 	const dir = scratchDir();
 	for (const name of ["current.sock", "master-a.sock", "master-a.sock.old", "old-master-a.sock"]) {
@@ -144,4 +170,8 @@ test("finds the old workers of the master, and all workers of retired masters", 
 	expect(await list(dir.path("."))).toEqual(["current.sock @!2", "master-a.sock @!1", "master-a.sock @!2"]);
 	expect([await list(), await list(dir.path("absent"))]).toEqual([["current.sock @!2"], ["current.sock @!2"]]);
 	await expect(list(dir.path("master-killed.sock"))).rejects.toMatchObject({ code: "ENOTDIR" });
+
+	// A master that is unreachable for another reason may still have workers.
+	symlinkSync("master-loop.sock", dir.path("master-loop.sock"));
+	await expect(list(dir.path("."))).rejects.toMatchObject({ cause: { code: "ELOOP" } });
 });

@@ -79,7 +79,7 @@ test.each([
 	["a new container", undefined, 2, true],
 	["another container", "stranger", 2, true],
 	["the same container", "Shop-1", 2, false],
-	["a container long afterwards", undefined, 60, false],
+	["a container 30 seconds afterwards", undefined, 30, false],
 ])("if %s is about to start (%#), the attempts end only if it may get the address", async (_, name, seconds, ends) => {
 	const { clock, fence, ended } = start();
 	fence.containerAttaching(name);

@@ -97,6 +97,17 @@ test.each([
 	expect(runStep(toolRules[method], "redact", requesterWith(""), { value })).toHaveProperty("filteredByAcls", true);
 });
 
+test.each([
+	["consumers", { ...consumer, Service: "db", Host: "n2" }, { Service: "", Host: "10.0.0.1" }],
+	["traces", { Node: "n1", Service: "web", Steps: [{ Node: "n2" }] }, { Steps: [] }],
+	["list", { ...tool, Routes: [{ Service: "db" }] }, { Routes: [] }],
+	["list", { ...tool, Containers: [{ Project: "a" }] }, { Containers: [] }],
+] as const)("%s keeps the rest of %j", (method, item, hidden) => {
+	const by = requesterWith("node:read:n1 agent:read:n1 service:read:web", { state });
+	const shown = runStep(toolRules[method], "redact", by, { value: [item] }, { Name: "a" });
+	expect(shown).toHaveProperty("value", [{ ...item, ...hidden }]);
+});
+
 test("a machine's token sees the states of files, and nothing else of them", () => {
 	const by = requesterWith("node:read", { state }, { accessorId: "machine" });
 	const value = [{ ...tool, Files: [{ State: "ok", Name: "secret", Diff: "secret" }] }];
