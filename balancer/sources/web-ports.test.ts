@@ -31,7 +31,7 @@ function startPorts({ hadPorts = false, isTakeover = false, isInUse = false } = 
 			clock.advance(500);
 		}
 	}
-	return { ports, other, pass, findConflict, error, onChange, running };
+	return { ports, clock, other, pass, findConflict, error, onChange, running };
 }
 
 test.each([
@@ -129,6 +129,15 @@ test("does not occupy free ports again until the need changes, and ends when the
 	await running;
 	ports.request([shop], false);
 	expect(ports).toMatchObject({ isOpen: true, isPending: false, isYielding: false });
+});
+
+test("ports that no route needs are not pending, and are not polled once they belong to another server", async () => {
+	const { ports, clock, pass } = startPorts({ isInUse: true });
+	expect(ports.isPending).toBe(false);
+
+	await pass(10);
+	await new Promise(setImmediate);
+	expect(clock.pendingCount).toBe(0);
 });
 
 test("ports that were taken over are never pending", () => {
