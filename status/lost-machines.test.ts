@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { MergedRoute, Tool } from "../protocol/api/index.ts";
 import type { Facts } from "./facts.ts";
-import { routesAfterLoss } from "./lost-machines.ts";
+import { describeSitesDown, routesAfterLoss } from "./lost-machines.ts";
 import { buildStatus } from "./status.ts";
 import { healthy, member, server, serverMember } from "./testing/facts.ts";
 
@@ -50,6 +50,21 @@ it("names a lost machine and its sites first, and blames only the link to a mach
 		{ Problem: "" },
 		{ Problem: "machine n2 is lost" },
 	]);
+});
+
+it("blames a lost machine in maintenance only if no other instance of the route fails", () => {
+	const facts = {
+		...healthy,
+		members: [serverMember("n1"), member("n2", { status: failed }), member("n3")],
+		unhealthy: [{ Node: "n2", CheckID: "_node_maintenance", ServiceName: "", Status: "critical" }] as never,
+		routes: [route("shop", "n2", "n3"), route("wiki", "n2")],
+	};
+
+	expect(routesAfterLoss(facts).map(({ Problems }) => Problems[0])).toEqual([
+		"shop@n3: the mTLS link to n3 does not work",
+		"machine n2 is lost",
+	]);
+	expect(describeSitesDown(["n2"], facts)).toBe("wiki.test is down");
 });
 
 it("names the machines and sites when the quorum is lost, in the only problem that is then notified", () => {

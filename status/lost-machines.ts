@@ -4,7 +4,7 @@
  */
 
 import { listWithOthers } from "../lib/text/lists.ts";
-import { type MergedRoute, memberStatus } from "../protocol/api/index.ts";
+import { type MergedRoute, memberStatus, nodeMaintenanceId } from "../protocol/api/index.ts";
 import { shortInstanceName } from "../protocol/catalog/instance-name.ts";
 import type { Facts } from "./facts.ts";
 import { type Finding, lostMachineCodes } from "./finding.ts";
@@ -25,8 +25,13 @@ export function findLostMachines({ members, unhealthy, lostServers, isAddressGon
 	return [...new Set([...failed, ...forgotten.map(({ Node }) => Node), ...removed])].sort();
 }
 
+export function findNodesInMaintenance({ unhealthy }: Pick<Facts, "unhealthy">): readonly string[] {
+	return unhealthy.filter(({ CheckID }) => CheckID === nodeMaintenanceId).map(({ Node }) => Node);
+}
+
 /** Returns the lost machines that have or had an instance that the route now lacks. */
-function findMachinesOf(route: MergedRoute, lost: ReadonlySet<string>, { lostServers }: Facts): readonly string[] {
+function findMachinesOf(route: MergedRoute, lost: ReadonlySet<string>, facts: Facts): readonly string[] {
+	const { lostServers } = facts;
 	if (route.State === "ok" || route.State === "refused") return [];
 
 	// The instances of a removed server have left the catalog.
@@ -36,8 +41,30 @@ function findMachinesOf(route: MergedRoute, lost: ReadonlySet<string>, { lostSer
 		return hosts.map(({ Name }) => Name).filter((name) => lost.has(name));
 	}
 
-	const missing = route.Instances.filter(({ Node, Problem }) => Problem !== "" && lost.has(Node));
+	const excused = findExcusedInstances(route, facts);
+	const missing = route.Instances.filter(
+		(each) => each.Problem !== "" && lost.has(each.Node) && !excused.includes(each),
+	);
 	return [...new Set(missing.map(({ Node }) => Node))].sort();
+}
+
+/** Returns the failing instances on machines in maintenance, if another one fails too. They were not serving anyway. */
+function findExcusedInstances({ Instances }: MergedRoute, facts: Facts): MergedRoute["Instances"] {
+	const failing = Instances.filter(({ Problem }) => Problem !== "");
+	if (failing.length < 2) return [];
+
+	const inMaintenance = new Set(findNodesInMaintenance(facts));
+	const excused = failing.filter(({ Node }) => inMaintenance.has(Node));
+	return excused.length < failing.length ? excused : [];
+}
+
+/** Returns the route with the problems of its excused instances last, because the first problem counts as the cause. */
+function withExcusedLast(route: MergedRoute, facts: Facts): MergedRoute {
+	const excused = findExcusedInstances(route, facts);
+	if (excused.length === 0) return route;
+
+	const rank = (text: string) => Number(excused.some((each) => text.startsWith(`${shortInstanceName(each)}: `)));
+	return { ...route, Problems: route.Problems.toSorted((a, b) => rank(a) - rank(b)) };
 }
 
 /** Returns the routes, with the loss of a machine in place of its symptoms, such as a link that does not work. */
@@ -45,7 +72,8 @@ export function routesAfterLoss(facts: Facts): readonly MergedRoute[] {
 	const lost = new Set(findLostMachines(facts));
 	if (lost.size === 0) return facts.routes;
 
-	return facts.routes.map((route) => {
+	return facts.routes.map((original) => {
+		const route = withExcusedLast(original, facts);
 		const machines = findMachinesOf(route, lost, facts);
 		if (machines.length === 0) return route;
 

@@ -2,7 +2,8 @@
 import { memberStatus, type RouteReport, type Tool } from "../../protocol/api/index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
-import { findNodesInMaintenance, isAboutMachine, isServedWithout } from "./maintenance.ts";
+import { findNodesInMaintenance } from "../lost-machines.ts";
+import { isAboutMachine, isServedWithout } from "./maintenance.ts";
 
 /** An agent has this gossip tag after its first start, until its balancer serves or `arrivalMsMax` has passed. */
 export const joiningTag = "disco_joining";

@@ -1,20 +1,16 @@
 /** Accepts the absence of a machine in maintenance, as long as the other machines serve all sites. */
 
-import { type MergedRoute, nodeMaintenanceId } from "../../protocol/api/index.ts";
+import type { MergedRoute } from "../../protocol/api/index.ts";
 import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
 import type { Facts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
-import { findLostMachines } from "../lost-machines.ts";
+import { findLostMachines, findNodesInMaintenance } from "../lost-machines.ts";
 
 /** The problems that a machine has because it is stopping or switched off. */
 const absenceCodes: readonly Finding["Code"][] = [
 	...(["server-failed", "member-failed", "server-unhealthy"] as const),
 	...(["balancer-silent", "registrator-silent", "docker-unreachable"] as const),
 ];
-
-export function findNodesInMaintenance({ unhealthy }: Pick<Facts, "unhealthy">): readonly string[] {
-	return unhealthy.filter(({ CheckID }) => CheckID === nodeMaintenanceId).map(({ Node }) => Node);
-}
 
 /** Returns whether another machine's balancer serves. `Ready` cannot show that, because even a lost link clears it. */
 export function isServedWithout(machines: readonly string[], { balancers }: Pick<Facts, "balancers">): boolean {
