@@ -211,8 +211,8 @@ function confirmDrain(instance: Instance): void {
 		effect: (
 			<p>
 				Sends no new clients to {name}. Load balancers let its open connections finish. It then stays out of service
-				until you end its maintenance. A drain also ends with a deregistration, when the container stops, or when its
-				agent stops for more than a minute. Use maintenance to keep the instance out for longer.
+				until you end its maintenance. A drain can also end with a deregistration, a restart of the container or its
+				agent, or a reboot. Use maintenance to keep the instance out for longer.
 			</p>
 		),
 		withdrawal: withdrawalOf(instance),

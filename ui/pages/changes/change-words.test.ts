@@ -12,7 +12,8 @@ const entry = (fields: Partial<TimelineEntry>): TimelineEntry => ({
 });
 
 test.each([
-	[{ Author: "Ann" }, "with the token of Ann"],
+	[{ Author: "Ann", After: ":81" }, "with the token of Ann"],
+	[{ Author: "Ann" }, ""],
 	[{ Kind: "key", Author: "Ann", Note: "why" }, "by Ann: “why”"],
 	[{ Kind: "check", Author: "Ann" }, ""],
 	[{}, ""],

@@ -72,8 +72,9 @@ export function describeChange(group: Group): string {
 }
 
 /** Returns who made a change, and their note. */
-export function describeAuthor({ Kind, Author, Note }: TimelineEntry): string {
+export function describeAuthor({ Kind, Author, Note, After }: TimelineEntry): string {
 	// An agent deregisters a service with the token that registered it, whoever has asked for that.
+	const isKnown = Kind !== "check" && (Kind !== "service" || After !== undefined);
 	const by = Kind === "service" ? "with the token of" : "by";
-	return [Kind !== "check" && Author && `${by} ${Author}`, Note && `“${Note}”`].filter(Boolean).join(": ");
+	return [isKnown && Author && `${by} ${Author}`, Note && `“${Note}”`].filter(Boolean).join(": ");
 }
