@@ -138,7 +138,10 @@ it("stays ready, but has a problem, while Vault refuses a secret that it has del
 		Promise.all(ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/ready`)).status));
 	await expect.poll(readiness, { timeout: 30_000 }).toEqual([200, 200]);
 
-	const problem = async () => (await (await fetch(`http://127.0.0.1:${ports[0]}/v1/templates`)).json()).Problem;
+	const problem = async () => {
+		const response = await fetch(`http://127.0.0.1:${ports[0]}/v1/templates`);
+		return ((await response.json()) as { Problem?: string }).Problem;
+	};
 	vault.traffic.requests.length = 0;
 	vault.traffic.refuses = () => true;
 	await eventually("retries", () => count("data/lost") > 6);
