@@ -23,13 +23,14 @@ export function toRouteStatus(status: ClusterStatus): RouteStatus {
 	const { Problems, Counts, Routes = [], Balancers = [] } = status;
 	const failures = new Set(Problems.map(({ Code, Subject }) => `${Code} ${Subject.Name}`));
 
-	const routes = Routes.map(({ Address, Service, Project, Cause, Total, Instances, State, Problems: [reason] }) => {
+	const routes = Routes.map((route) => {
+		const { Address, Service, Project, Cause, Total, Instances, State } = route;
 		const isDown = (State === "down" || State === "refused") && failures.has(`route-${State} ${Address}`);
 		return {
 			...{ Address, Service, Total, Instances: Instances.map(({ ID, Node }) => ({ ID, Node })) },
 			...(Project && { Project }),
-			...(Cause && { Cause }),
-			...(isDown && { downReason: reason ?? "it is not working" }),
+			...(Cause && !hasOnlyCertificateWarning(route) && { Cause }),
+			...(isDown && { downReason: route.Problems[0] ?? "it is not working" }),
 		};
 	});
 
@@ -40,6 +41,11 @@ export function toRouteStatus(status: ClusterStatus): RouteStatus {
 		isKnown: hasLeader(status) && (needsNoBalancer || !mayHideRoutes(status)),
 		isTruncated: Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0),
 	};
+}
+
+/** Visitors can still open a route with a valid certificate, even if its renewal fails. */
+function hasOnlyCertificateWarning({ Cause, Balancers }: MergedRoute): boolean {
+	return Cause === "certificate" && Balancers.every(({ State }) => State !== "down");
 }
 
 export function isSameRoute(one: StatusRoute, other: StatusRoute): boolean {
