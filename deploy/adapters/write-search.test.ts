@@ -1,15 +1,19 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import type { Container } from "../plan/container.ts";
 import { describeSearch, parseSearchResult, searchScript } from "./write-search.ts";
 
 const hour = 3_600;
 
-/** Creates a volume whose entries were last modified an hour ago, and returns it with a time since then. */
-function oldVolume() {
+/** The kernel dates files with a coarse clock, which lags by up to ten milliseconds. */
+const tickMs = 25;
+
+/** Creates a volume, and returns it with a time after its last change. */
+async function oldVolume() {
 	const volume = mkdtempSync(join(tmpdir(), "disco-search-"));
 	onTestFinished(() => rmSync(volume, { recursive: true }));
 
@@ -17,9 +21,9 @@ function oldVolume() {
 	mkdirSync(join(volume, "tables"));
 	writeFileSync(file, "");
 
-	const then = Date.now() / 1_000 - hour;
-	for (const path of [file, join(volume, "tables"), volume]) utimesSync(path, then, then);
-	return { volume, file, sinceMs: Date.now() - 60_000 };
+	const sinceMs = Date.now() + tickMs;
+	await setTimeout(2 * tickMs);
+	return { volume, file, sinceMs };
 }
 
 function search(paths: readonly string[], sinceMs: number, limitMs = 60_000) {
@@ -27,8 +31,8 @@ function search(paths: readonly string[], sinceMs: number, limitMs = 60_000) {
 	return parseSearchResult(status ?? undefined);
 }
 
-it("finds a changed file in any mount, and a deleted one", () => {
-	const [other, { volume, file, sinceMs }] = [oldVolume(), oldVolume()];
+it("finds a changed file in any mount, and a deleted one", async () => {
+	const [other, { volume, file, sinceMs }] = [await oldVolume(), await oldVolume()];
 	expect(search([other.volume, volume], sinceMs)).toBe("unwritten");
 
 	writeFileSync(file, "row");
@@ -39,14 +43,27 @@ it("finds a changed file in any mount, and a deleted one", () => {
 	expect(search([other.volume], sinceMs)).toBe("written");
 });
 
-it("does not count a file that was dated into the future before the start", () => {
-	const { volume, file } = oldVolume();
+it("finds a file that was replaced by a copy with an old date, as by cp -a", async () => {
+	const { volume, file, sinceMs } = await oldVolume();
+	writeFileSync(file, "row");
+	utimesSync(file, new Date(), Date.now() / 1_000 - hour);
+	expect(search([volume], sinceMs)).toBe("written");
+});
+
+it("does not count a file that is only read", async () => {
+	const { volume, file, sinceMs } = await oldVolume();
+	expect(readFileSync(file, "utf8")).toBe("");
+	expect(search([volume], sinceMs)).toBe("unwritten");
+});
+
+it("does not count a file that was dated into the future before the start", async () => {
+	const { volume, file } = await oldVolume();
 	utimesSync(file, new Date(), Date.now() / 1_000 + hour);
 	expect(search([volume], statSync(file).ctimeMs + 5_000)).toBe("unwritten");
 });
 
-it("has no result after its time limit", () => {
-	const { volume, sinceMs } = oldVolume();
+it("has no result after its time limit", async () => {
+	const { volume, sinceMs } = await oldVolume();
 	expect(search([volume], sinceMs, 0)).toBe("unknown");
 });
 

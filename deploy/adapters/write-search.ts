@@ -23,8 +23,8 @@ const [writtenCode, unwrittenCode] = [70, 71];
  * Takes the time, the limit and the paths as arguments, and stops at the first changed entry. It visits the upper
  * directories first, because a database's files are rarely deep in a volume. It follows no symbolic link.
  *
- * A program can set a modification time in the future, but not a change time. A time without a fraction may come from a
- * file system that counts only seconds. An entry that vanishes during the search is a write, too.
+ * It reads the change time, because a program such as `cp -a` can set any modification time. A time without a fraction
+ * may come from a file system that counts only seconds. An entry that vanishes during the search is a write, too.
  */
 export const searchScript = `
 const { lstatSync, opendirSync } = require("node:fs");
@@ -33,8 +33,8 @@ const [slash, directories] = [Buffer.from("/"), []];
 
 function visit(path) {
 	const entry = lstatSync(path, { throwIfNoEntry: false });
-	const timeMs = entry ? Math.min(entry.mtimeMs, entry.ctimeMs) : Infinity;
-	if (timeMs + (entry?.ctimeMs % 1000 === 0 ? 1000 : 0) >= Number(since)) process.exit(${writtenCode});
+	const timeMs = entry?.ctimeMs ?? Infinity;
+	if (timeMs + (timeMs % 1000 === 0 ? 1000 : 0) >= Number(since)) process.exit(${writtenCode});
 	if (performance.now() > Number(limit)) process.exit(1);
 	if (entry.isDirectory()) directories.push(path);
 }
