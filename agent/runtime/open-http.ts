@@ -261,6 +261,7 @@ function describeSelf({ config, active, nodeId }: AgentContext, { datacenter, lo
 			aliveServers(serversInDatacenter(pool?.members() ?? [], config.datacenter), config.nodeName).length,
 		knownDatacenterCount: server && (() => server.datacenters.names().length),
 		leaderChangeCount: server?.cluster.leaderChangeCount,
+		isAlone: server?.isAlone,
 		nameConflicts: () => pool?.nameConflicts() ?? [],
 		joinFailure: () => pool?.joinFailure(),
 		wanMembers: pool?.wan && (() => pool?.wan?.members() ?? []),

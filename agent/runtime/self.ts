@@ -32,6 +32,8 @@ export interface SelfDependencies {
 	readonly wanMembers?: (() => readonly AgentMemberRecord[]) | undefined;
 	/** Returns how often the leader changed in the last ten minutes. Set only on servers. */
 	readonly leaderChangeCount?: (() => number) | undefined;
+	/** Whether this is a server that listens for other agents only on loopback, and refuses them. */
+	readonly isAlone?: boolean | undefined;
 	/** Returns the node names that two agents in the pool have recently used at the same time. */
 	readonly nameConflicts: () => readonly string[];
 	/** Returns why this agent failed to join other agents, or undefined if it has not failed. */
@@ -173,6 +175,7 @@ function buildStats(deps: SelfDependencies): Readonly<Record<string, Readonly<Re
 		serf_lan: {
 			...serfStats(local.members()),
 			...(hasLostAddress(config.advertiseAddress) ? { address_gone: "true" } : {}),
+			...(deps.isAlone ? { refuses_agents: "true" } : {}),
 			name_conflicts: deps.nameConflicts().join("; "),
 			...(failure === undefined
 				? {}

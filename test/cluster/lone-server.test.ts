@@ -43,6 +43,8 @@ it("works alone on loopback, and accepts another machine only with -bind", async
 	// Services without an address of their own are found at the node's.
 	await eventually("the node", async () => (await disco(1, "catalog", "nodes")).stdout.includes(address(1)));
 	expect(await disco(1, "reachability", "-timeout=500ms")).toMatchObject({ exitCode: 0 });
+	// `disco migrate` reads this.
+	expect((await disco(1, "info")).stdout).toContain("refuses_agents = true");
 
 	const client = await start(2, temporaryDir(), joining());
 	await eventually("the advice in the log", () => client.output().includes("-bind=ADDRESS"));
@@ -55,6 +57,7 @@ it("works alone on loopback, and accepts another machine only with -bind", async
 	await server.stop();
 	await start(1, dir, [...first, `-bind=${address(1)}`]);
 	await eventually("the client reads the key", readsPassword);
+	expect((await disco(1, "info")).stdout).not.toContain("refuses_agents");
 }, 60_000);
 
 it("keeps the client that it had with 0.9.0, although that has left for its own upgrade", async () => {

@@ -138,6 +138,11 @@ function* newServerObstacles(from: Side, to: Side): Generator<Finding> {
 		yield critical("AGENTS_USE_BOTH", text, advice);
 	}
 
+	if (to.refusesAgents && from.clients.length + from.remoteServers.length > 0) {
+		const text = "the new server listens for other agents only on loopback, so the old cluster's agents cannot use it";
+		yield critical("NEW_SERVER_ALONE", text, "restart the new server with -bind=ADDRESS");
+	}
+
 	if (to.servers.length === 0 || !to.servers.some(({ Leader }) => Leader)) {
 		const text = "the new servers have no leader";
 		yield critical(

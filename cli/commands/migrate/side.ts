@@ -23,6 +23,8 @@ export interface Side {
 	readonly usesTls: boolean;
 	/** Whether the servers keep their log in etcd. If so, a single server can still write on its own. */
 	readonly isOnEtcd: boolean;
+	/** Whether the agent is a single server without an address, which neither joins nor accepts other agents. */
+	readonly refusesAgents: boolean;
 	/**
 	 * The voting servers. Non-voters are excluded, because a Consul leader also lists any disco servers in its gossip
 	 * pool as non-voters.
@@ -81,6 +83,7 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		// a client.
 		usesTls: serverMembers.some(({ Tags }) => Tags["use_tls"] === "1"),
 		isOnEtcd: serverMembers.some(({ Tags }) => Tags["disco_engine"] === "etcd"),
+		refusesAgents: self.Stats?.["serf_lan"]?.["refuses_agents"] === "true",
 		servers,
 		leaderAddress: leaderAddress ?? "",
 		joinAddresses: serverMembers.map(gossipAddress),
