@@ -72,7 +72,10 @@ export async function readKvRevisions(client: Client, key: string): Promise<read
 async function readRevisionsBelow(client: Client, prefix: string): Promise<readonly KvRevision[]> {
 	const { value: keys } = await client.kv.historyKeys(prefix).catch((error: unknown) => {
 		if (!isHttpStatus(error, 404)) throw error;
-		throw new DiscoError("NOT_SUPPORTED", "this agent cannot list the history of a prefix; pass one key");
+		throw new DiscoError(
+			"NOT_SUPPORTED",
+			"the history of a prefix needs a newer disco on this agent and on the servers; pass one key",
+		);
 	});
 	if (keys.length > prefixKeysMax) {
 		const reason = `${keys.length} keys below ${prefix} have a history, and kv log reads at most ${prefixKeysMax}`;

@@ -46,10 +46,10 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
  * Turns the error for an unknown RPC method into one that HTTP clients see as a 404, as they would from a Consul agent.
  * They can then fall back to requests that all servers support.
  */
-function explainUnknownMethod(error: unknown): never {
+export function explainUnknownMethod(error: unknown): never {
 	if (!isUnknownMethod(error)) throw error;
 	const text =
-		"the servers run Consul or an older disco, so they cannot search keys or change several keys in one request";
+		"the servers run Consul or an older disco, so they cannot search keys or their history, or change several keys in one request";
 	throw new DiscoError("KV_METHOD_UNKNOWN", text, { cause: error });
 }
 

@@ -7,7 +7,7 @@ import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { bindHandler } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
-import { discoKvClient, discoKvServed, originFields, originOptions } from "./kv-disco.ts";
+import { discoKvClient, discoKvServed, explainUnknownMethod, originFields, originOptions } from "./kv-disco.ts";
 
 const noBytes = new Uint8Array();
 /**
@@ -70,7 +70,11 @@ export function kvClient(caller: Caller): KvEndpoints {
 					})),
 			}),
 		historyKeys: (prefix, options) =>
-			sendRead(caller, methods.kvHistoryKeys, { fields: { Key: prefix }, options, extract: ({ Keys }) => Keys ?? [] }),
+			sendRead(caller, methods.kvHistoryKeys, {
+				fields: { Key: prefix },
+				options,
+				extract: ({ Keys }) => Keys ?? [],
+			}).catch(explainUnknownMethod),
 		async keepHistory(rules, options) {
 			const Rules = rules.map(({ prefix, revisionsMax }) => ({ Prefix: prefix, RevisionsMax: revisionsMax }));
 			await sendWrite(caller, methods.keepKvHistory, { Rules }, options);
