@@ -81,10 +81,27 @@ test.each([
 	write("plain", 0o644);
 
 	expect(statSync(path).ino).not.toBe(old.ino);
+	const { uid, gid } = { uid: old.uid, gid: old.gid, ...owner };
 	expect(chown.mock.calls.map(([, uid, gid]) => ({ uid, gid }))).toEqual([
-		{ uid: old.uid, gid: old.gid, ...owner },
+		{ uid: -1, gid },
+		{ uid, gid: -1 },
 		{ uid: -1, gid: -1, ...owner },
 	]);
+});
+
+test("a process that may only give files away sets the mode first", () => {
+	vi.spyOn(fs, "fchownSync").mockImplementation((_file, uid) => {
+		if (uid === -1) return;
+		vi.spyOn(fs, "fchmodSync").mockImplementation(() => {
+			throw Object.assign(new Error("EPERM"), { code: "EPERM" });
+		});
+		syncBuiltinESMExports();
+	});
+	syncBuiltinESMExports();
+
+	const path = join(dir, "file");
+	writeAfterRestricting(path, { content: Buffer.from("new"), append: false, mode: 0o640, uid: 54_321, gid: 54_321 });
+	expect([readFileSync(path, "utf8"), statSync(path).mode & 0o777]).toEqual(["new", 0o640]);
 });
 
 test.each([

@@ -65,12 +65,15 @@ function replace(path: string, old: Stats, { content, append, mode, uid = old.ui
 function restrictAndWrite(path: string, flags: number, { content, append, mode, uid, gid }: Write): void {
 	const file = openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW | flags, 0o600);
 	try {
-		if (uid !== undefined || gid !== undefined) fchownSync(file, uid ?? -1, gid ?? -1);
+		// The user comes last, because a process with only CAP_CHOWN cannot change the mode of another user's file.
+		if (gid !== undefined) fchownSync(file, -1, gid);
 		fchmodSync(file, mode);
+		if (uid !== undefined) fchownSync(file, uid, -1);
+
 		if (!append && fstatSync(file).isFile()) ftruncateSync(file);
 		writeFileSync(file, content);
-		// A write clears the setuid and setgid bits.
-		fchmodSync(file, mode);
+		// A write or a new owner clears the setuid and setgid bits.
+		if ((mode & 0o6000) !== 0) fchmodSync(file, mode);
 	} finally {
 		closeSync(file);
 	}
