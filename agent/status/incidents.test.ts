@@ -196,6 +196,43 @@ describe("the record of incidents", () => {
 		expect(run(30, [balancer("m1", ok)])).toEqual(["down 40 ended 55: GET / returns 500"]);
 	});
 
+	it("does not call a route recovered whose ejection ends because all instances fail", () => {
+		const { run } = leader();
+		run(30, [balancer("m1", ejected)]);
+		// The balancer readmits the instance at once, and needs some time to find that the route is down.
+		expect(run(20, [balancer("m1", ok)])).toEqual([]);
+		expect(run(30, [balancer("m1", { ...failing, Since: at(27) })])).toEqual(["down 27: GET / returns 500"]);
+	});
+
+	it("records a real recovery between an ejection and an outage", () => {
+		const { run } = leader();
+		run(30, [balancer("m1", ejected)]);
+		run(20, [balancer("m1", ok)]);
+		expect(run(30, [balancer("m1", { ...failing, Since: at(45) })])).toEqual([
+			"degraded 0 ended 30: shop-2@m1: ejected",
+			"down 45: GET / returns 500",
+		]);
+	});
+
+	it("records an ejection soon after an outage, even if the route has often failed", () => {
+		const { run } = leader();
+		for (let round = 0; round < 4; round++) {
+			run(30, [balancer("m1", failing)]);
+			run(200, [balancer("m1", ok)]);
+		}
+		run(30, [balancer("m1", failing)]);
+		expect(run(15, [balancer("m1", { ...ejected, Since: at(920) })])).toEqual([
+			"down 920 ended 950: GET / returns 500",
+			"degraded 955: shop-2@m1: ejected",
+		]);
+	});
+
+	it("does not date an ejection from another instance's failing check", () => {
+		const { run } = leader();
+		run(600, [balancer("m1", { ...ok, State: "degraded", Cause: "check-failing", Since: at(0) })]);
+		expect(run(10, [balancer("m1", { ...ejected, Since: at(0) })])).toEqual(["degraded 595: shop-2@m1: ejected"]);
+	});
+
 	it.each([
 		["a status has shown", ok, failing],
 		["only a served request shows", failing, { ...failing, ServedAt: at(22) }],

@@ -22,9 +22,11 @@ import { isCertificateResolved, isIncident } from "./open-incidents.ts";
 const durationMsMin = 30_000;
 /**
  * An incident is closed once its problem has been absent for this long. The time doubles each time the same route's
- * incident is closed.
+ * incident is closed. An ejection also ends when all instances begin to fail, and that outage is detected only later.
  */
-const closeDelay = { firstMs: 10_000, maxMs: 1_800_000 };
+const closeDelays = { down: { firstMs: 10_000, maxMs: 1_800_000 }, degraded: { firstMs: 30_000, maxMs: 1_800_000 } };
+/** The time between two status reports. */
+const reportMs = 5_000;
 /** The minimum delay between two updates of an open incident. It doubles with each update. */
 const updateDelay = { firstMs: 5_000, maxMs: 1_800_000 };
 /** Both delays are reset after this long without a write for the route. */
@@ -114,7 +116,7 @@ export class IncidentLog {
 			if (writes.length >= writesMax) continue;
 
 			const write: Omit<IncidentWrite, "key"> | undefined = isOver
-				? endIncident(stored, history, () => mayStillExist(key, status), nowMs)
+				? endIncident(stored, route, history, () => mayStillExist(key, status), nowMs)
 				: recordProblem(route, stored, status, history, nowMs);
 			if (write === undefined) continue;
 
@@ -239,11 +241,14 @@ function buildIncident(
 
 	const text = hidePasswords(route.Problems.join("; "));
 	const isOnlyEjection = down.length === 0 && !isDetectedFromTraffic(route.Cause);
+	const Cause = isOnlyEjection ? "ejected" : route.Cause;
 	const sinceMs = Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs);
+	// The route may have had a milder problem before this incident, such as one failing check.
+	const earliestMs = State === "down" ? degradedMs : Cause === "ejected" ? noticedMs - reportMs : 0;
 	return {
 		State,
-		Since: new Date(State === "down" ? Math.max(sinceMs, degradedMs) : sinceMs).toISOString(),
-		Cause: isOnlyEjection ? "ejected" : route.Cause,
+		Since: new Date(Math.max(sinceMs, earliestMs)).toISOString(),
+		Cause,
 		...(!isOnlyEjection && route.Cause === "no-instance" && { HasInstances: route.Instances.length > 0 }),
 		Text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
 		Ejected: State === "down" ? [] : Ejected.sort().slice(0, namesMax),
@@ -330,7 +335,7 @@ function isRelapse(observed: Incident, ended: Incident, endedMs: number): boolea
 function reviseIncident(stored: Incident, observed: Incident, history: RouteHistory, nowMs: number) {
 	// The stored incident has ended, but is not closed yet. Reopen it if this is the same problem, and otherwise close it
 	// to make room for the new one.
-	if (stored.EndedAt !== undefined) {
+	if (stored.EndedAt !== undefined && !hasWorsened(stored, observed)) {
 		const endedMs = Date.parse(stored.EndedAt);
 		if (!isRelapse(observed, stored, endedMs)) return closeIncident(stored, history, "ended", endedMs);
 		return { incident: asRelapse(observed, stored), note: "" };
@@ -349,12 +354,23 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 	return changeCause(stored, observed, history.latestCause?.sinceMs ?? nowMs);
 }
 
+/** Returns whether an outage had already begun when a milder incident seemed to end, so that nothing has recovered. */
+function hasWorsened({ State, EndedAt = "" }: Incident, observed: Incident): boolean {
+	return State === "degraded" && observed.State === "down" && Date.parse(observed.Since) <= Date.parse(EndedAt);
+}
+
 /**
  * Returns the next write for an incident whose problem is gone, if one is due. `EndedAt` is stored immediately, so that
  * a restart cannot undo the end. The incident is closed, which users see, only after some time has passed without a
- * relapse.
+ * relapse, or if its key is needed for the next problem of the `route`.
  */
-function endIncident(incident: Incident, history: RouteHistory, exists: () => boolean, nowMs: number) {
+function endIncident(
+	incident: Incident,
+	route: MergedRoute | undefined,
+	history: RouteHistory,
+	exists: () => boolean,
+	nowMs: number,
+) {
 	if (history.differsSinceMs === undefined) return undefined;
 	if (incident.EndedAt === undefined)
 		return { incident: { ...incident, EndedAt: new Date(history.differsSinceMs).toISOString() }, note: "" };
@@ -363,7 +379,8 @@ function endIncident(incident: Incident, history: RouteHistory, exists: () => bo
 	if (early !== undefined) return early;
 
 	const atMs = Date.parse(incident.EndedAt);
-	if (nowMs - atMs < backoffMs(closeDelay, history.ends + 1)) return undefined;
+	const hasSuccessor = route !== undefined && !route.IsUnconfirmed;
+	if (!hasSuccessor && nowMs - atMs < backoffMs(closeDelays[incident.State], history.ends + 1)) return undefined;
 
 	return closeIncident(incident, history, exists() ? "ended" : "removed", atMs);
 }
