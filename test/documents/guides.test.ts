@@ -106,8 +106,9 @@ it("move in from Consul and consul-template", options, () => {
 		"template.hcl": 'template { contents = "{{ key \\"app/name\\" }}" destination = "name" }',
 	};
 
-	return expectScript([servers, ...readBlocks("docs/migration/move.md", "bash", "Servers"), afterwards].join("\n"), {
-		files,
-		timeoutMs,
-	});
+	// The page names this option for a single old server.
+	const steps = readBlocks("docs/migration/move.md", "bash", "Servers").map((block) =>
+		block.replace(" -run ", " -run -writes-paused "),
+	);
+	return expectScript([servers, ...steps, afterwards].join("\n"), { files, timeoutMs });
 });
