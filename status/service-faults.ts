@@ -15,13 +15,15 @@ export interface Fault {
 	readonly service: string;
 	readonly kind: (typeof kinds)[number];
 	readonly reason: string;
+	/** Since when the route, or the container, has had a problem. */
+	readonly since?: string | undefined;
 	/** Set if all routes of the service are down. */
 	readonly isTotal?: true;
 	/** For a fault of a route, the number of instances that all routes of its service have together. */
 	readonly routedCount?: number;
 }
 
-type Crash = Pick<Problem, "Code" | "Text" | "Reason" | "Services">;
+type Crash = Pick<Problem, "Code" | "Text" | "Reason" | "Services"> & Partial<Pick<Problem, "Since">>;
 
 /**
  * Returns the faults of each service, worst first: its routes whose instances fail, one for each ejected instance, and
@@ -39,19 +41,36 @@ export function findFaults(
 
 	const ofRoutes = routes.flatMap((route): readonly Fault[] => {
 		const kind = kindOfRouteFault(route);
-		const { Service: service, Address, Problems } = route;
+		const { Service: service, Address, Problems, Since: since } = route;
 		if (kind === undefined) return [];
 
 		const routedCount = routedCounts.get(service) ?? 0;
 		return [
-			{ service, kind, reason: Problems[0] ?? Address, routedCount, ...(!served.has(service) && { isTotal: true }) },
+			{
+				service,
+				kind,
+				reason: Problems[0] ?? Address,
+				since,
+				routedCount,
+				...(!served.has(service) && { isTotal: true }),
+			},
 		];
 	});
-	const ofEjections = listEjections(routes).map(
-		({ Service, Problem }): Fault => ({ service: Service, kind: "ejected", reason: Problem }),
+	const ejectingSince = new Map(
+		routes.flatMap(({ Service, Since, Instances }) =>
+			Instances.some(({ Ejected }) => Ejected) ? [[Service, Since] as const] : [],
+		),
 	);
-	const ofCrashes = crashes.flatMap(({ Code, Text, Reason = Text, Services = [] }) =>
-		isCrashCode(Code) ? Services.map((service): Fault => ({ service, kind: Code, reason: Reason })) : [],
+	const ofEjections = listEjections(routes).map(
+		({ Service, Problem }): Fault => ({
+			service: Service,
+			kind: "ejected",
+			reason: Problem,
+			since: ejectingSince.get(Service),
+		}),
+	);
+	const ofCrashes = crashes.flatMap(({ Code, Text, Reason = Text, Services = [], Since }) =>
+		isCrashCode(Code) ? Services.map((service): Fault => ({ service, kind: Code, reason: Reason, since: Since })) : [],
 	);
 
 	const all = [...ofRoutes, ...ofEjections, ...ofCrashes];

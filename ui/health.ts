@@ -38,12 +38,12 @@ export const faultLabels = {
 
 /**
  * Returns a service's state and a few words about it, from the number of its instances in each state. If a fault makes
- * the state worse than the checks do, the result has its reason too.
+ * the state worse than the checks do, the result has its reason and time too.
  */
 export function describeService(
 	counts: Counts,
 	circumstances: Circumstances = {},
-): { readonly state: State; readonly health: string; readonly reason?: string } {
+): { readonly state: State; readonly health: string; readonly reason?: string; readonly since?: string | undefined } {
 	const { critical, warning, passing, maintenance, none, starting = 0, ejected = 0 } = counts;
 	const summary = {
 		InstanceCount: critical + warning + passing + maintenance + none + starting + ejected,
@@ -59,7 +59,7 @@ export function describeService(
 
 	const fault = findDecisiveFault(summary, circumstances);
 	if (fault === undefined || fault.kind === "ejected") return { state, health: describeCounts(counts) };
-	return { state, health: faultLabels[fault.kind], reason: fault.reason };
+	return { state, health: faultLabels[fault.kind], reason: fault.reason, since: fault.since };
 }
 
 /** Describes the health of a service: `10 of 12 healthy`, `1 of 3 warning`. */

@@ -81,6 +81,17 @@ it.each<[string, keyof typeof uiStates, Setup]>([
 });
 
 it.each([
+	["a failing route", route("down", "probes-failing"), {}, 1_000],
+	["an ejection", route("degraded", "ejected", [ejected]), {}, 1_000],
+	["an ejection before a drain", route("degraded", "ejected", [ejected]), paused(1), 1_000],
+	["a failing check", route("degraded", "check-failing"), { InstancesPassing: 1, InstancesCritical: 1 }, 2_000],
+])("a service with %s has the time of the cause that it shows", (_, ofService: object, counts, changedAt) => {
+	const routes = [{ ...ofService, Since: new Date(1_000).toISOString() } as MergedRoute];
+	const summaries = [summarize({ ...counts, ChangedAt: new Date(2_000).toISOString() })];
+	expect(buildServiceStates(summaries, [], findFaults(routes, []))).toMatchObject([{ changedAt }]);
+});
+
+it.each([
 	[{}, {}, "A route is down"],
 	[{ InstancesCritical: 2 }, {}, "2 services are down, and a route is down"],
 	[{ InstancesCritical: 2 }, paused(1), "2 services are down, and a route is down"],

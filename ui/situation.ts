@@ -80,7 +80,10 @@ export interface ServiceState {
 	readonly health: string;
 	/** The reason why the service is not healthy, or an empty string. */
 	readonly reason: string;
+	/** `faultSince` if it is set, and otherwise when the checks last changed. */
 	readonly changedAt: number | undefined;
+	/** Set if the reason is a fault that the checks do not show: when it began. */
+	readonly faultSince?: string | undefined;
 	/** Undefined if all instances were lost with a server. */
 	readonly summary: BriefServiceSummary | undefined;
 }
@@ -96,19 +99,22 @@ export function buildServiceStates(
 	const lostServerByService = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
 
 	const present = summaries.map((summary): ServiceState => {
-		const { Name: name, ChangedAt: changed } = summary;
+		const { Name: name } = summary;
 		const faults = faultsByService.get(name);
 		const ejected = faults?.filter(({ kind }) => kind === "ejected") ?? [];
 		const counts = toHealthCounts(summary, ejected.length);
 		const isOnlyStarting = counts.starting !== 0 && counts.critical + counts.warning === 0;
 		const checkReason = isOnlyStarting ? startingReason : summary.Reason;
-		const reason = counts.critical === 0 ? (ejected[0]?.reason ?? checkReason) : checkReason;
+		const ejection = counts.critical === 0 ? ejected[0] : undefined;
+		const reason = ejection?.reason ?? checkReason;
 		const server = lostServerByService.get(name);
 		// The services that are still in the map after this loop have no instances left.
 		lostServerByService.delete(name);
 
 		const shown = describeService(counts, { faults, hasLostInstances: server !== undefined });
 		const isOnlyReduced = server !== undefined && reason === "" && shown.reason === undefined;
+		const faultSince = shown.reason === undefined ? ejection?.since : shown.since;
+		const changed = faultSince ?? summary.ChangedAt;
 		return {
 			name,
 			summary,
@@ -116,6 +122,7 @@ export function buildServiceStates(
 			health: isOnlyReduced ? `Only ${summary.InstanceCount} left` : shown.health,
 			reason: isOnlyReduced ? `Instances lost with ${server.name}` : (shown.reason ?? reason),
 			changedAt: changed === undefined ? undefined : Date.parse(changed),
+			faultSince,
 		};
 	});
 

@@ -9,6 +9,7 @@ import { expectAccessible, openBrowser, savePicture, type UiBrowser } from "./br
 
 const host = newHost();
 const client = createClient({ address: `${host}:8500` });
+const Address = "http://localhost/demo";
 const Traffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
 
 let agent: DevAgent;
@@ -55,7 +56,7 @@ function announceRoute(
 		}),
 	);
 	const Problems = Instances.flatMap(({ ID, Problem }) => (Problem === "" ? [] : `${ID}@n1: ${Problem}`));
-	const route = { Address: "http://localhost/demo", Port: 8080, Service, Options: [], Traffic, Ready: 1 };
+	const route = { Address, Port: 8080, Service, Options: [], Traffic, Ready: 1 };
 	const state = Cause === undefined ? ({ State: "ok" } as const) : ({ State: "degraded", Cause } as const);
 	return announce({ Routes: [{ ...route, ...state, Total: Instances.length, Problems, Instances }] });
 }
@@ -104,6 +105,10 @@ it("keeps an ejection on the bars of its instance after it has ended", async () 
 	await announceRoute("pay", "ejected", { "pay-1": {}, "pay-2": ejected });
 	const page = await ui.open("dc1/services/pay");
 	await row(page, /pay-2.*Ejected from .* until now/).waitFor();
+	// The leader must have recorded the ejection before it ends.
+	const recorded = async () =>
+		(await fetch(`http://${host}:8500/v1/kv/${encodeURI(incidentKey({ Address }))}?raw`)).text();
+	await expect.poll(recorded, { timeout: 30_000 }).toContain("pay-2");
 
 	await announceRoute("pay", undefined, { "pay-1": {}, "pay-2": {} });
 	await row(page, /pay-2.*Ejected from.*Healthy from.*Healthy for.*after an ejection/).waitFor();
@@ -113,6 +118,53 @@ it("keeps an ejection on the bars of its instance after it has ended", async () 
 
 	await ui.open("dc1/nodes/n1");
 	await row(page, /pay-2.*Ejected from.*after an ejection/).waitFor();
+	await ui.leave();
+});
+
+/** Holds back the page's requests for these addresses, and returns the function that lets them through. */
+async function holdBack(page: Page, addresses: RegExp): Promise<() => Promise<void>> {
+	let release = () => {};
+	const released = new Promise<void>((resolve) => {
+		release = resolve;
+	});
+	await page.route(addresses, (route) => released.then(() => route.continue()));
+	return () => {
+		release();
+		return page.unrouteAll({ behavior: "wait" });
+	};
+}
+
+it("shows no instance as healthy before the status with its ejections has arrived", async () => {
+	for (const id of ["cart-1", "cart-2"]) await register("cart", id);
+	const ejected = { State: "draining", Ejected: true, Problem: "ejected: it failed 9 of 10 requests" } as const;
+	await announceRoute("cart", "ejected", { "cart-1": {}, "cart-2": ejected });
+
+	const page = await ui.open("dc1/services/cart");
+	const release = await holdBack(page, /disco\/verdict/);
+	await page.reload();
+	await page.getByRole("heading", { name: "Used by" }).waitFor();
+	await page.waitForResponse(/disco\/consumers/);
+	expect(await page.locator("main").textContent()).not.toMatch(/healthy/i);
+
+	await release();
+	await row(page, /Ejected cart-2/).waitFor();
+	// The page looks for the ejection's record, which the leader may not have written yet.
+	await ui.leave("404");
+	await announceRoute("cart", undefined, { "cart-1": {}, "cart-2": {} });
+});
+
+it("does not date a new maintenance back while its change is being read", async () => {
+	await register("mail", "mail-1");
+	const page = await ui.open("dc1/services/mail");
+	await row(page, /mail-1.*Healthy from/).waitFor();
+
+	const release = await holdBack(page, /disco\/timeline.*service=mail/);
+	await client.agent.serviceMaintenance("mail-1", true);
+	await row(page, /mail-1.*In maintenance/).waitFor();
+	expect(await row(page, /mail-1/).textContent()).not.toMatch(/In maintenance (from|for)/);
+
+	await release();
+	await row(page, /mail-1.*Healthy from.*In maintenance from/).waitFor();
 	await ui.leave();
 });
 

@@ -11,21 +11,25 @@ import { usePolled } from "./tools.ts";
 /** The agent's limit for one response. With more entries, the ejections count as unknown. */
 const entriesMax = 1_000;
 
-/** Follows the ejections of the last minutes. The result is undefined while they are unknown. */
-export function useEjectionPeriods(minutes: number): readonly EjectionPeriod[] | undefined {
-	const { value: lastChange } = usePolled(readLastChange);
+export type Ejections = readonly EjectionPeriod[] | "unknown";
 
-	const read = async (signal: AbortSignal) => {
-		if (lastChange === undefined) return undefined;
+/** Follows the ejections of the last minutes. The result is undefined until the first reads have ended. */
+export function useEjectionPeriods(minutes: number): Ejections | undefined {
+	const { value: lastChange, readAt, failure } = usePolled(readLastChange);
+	const isPolled = readAt !== undefined || failure !== undefined;
+
+	const read = async (signal: AbortSignal): Promise<Ejections | undefined> => {
+		if (lastChange === undefined) return isPolled ? "unknown" : undefined;
 
 		const query = { key: incidentPrefix, since: `${minutes}m`, limit: String(entriesMax) };
 		const { value, isPartial } = await readTimeline(query, signal);
-		if (isPartial || value.Next !== undefined) return undefined;
+		if (isPartial || value.Next !== undefined) return "unknown";
 
 		const mayBeOpen = ejections.peek().length > 0 || leavesKey(value.Entries);
 		return findEjectionPeriods(value.Entries, mayBeOpen ? await readOpenIncidents(signal) : new Map());
 	};
-	return useRead(read, [lastChange, minutes]);
+	// After a failure, the legend says that the bars show only checks.
+	return useRead((signal) => read(signal).catch(() => "unknown" as const), [lastChange, isPolled, minutes]);
 }
 
 /** Reads the ID of the last change to any incident. It is undefined without balancers, or without permission. */

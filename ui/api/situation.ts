@@ -31,6 +31,13 @@ export const status = computed(() => {
 });
 export const problems = computed(() => status.value?.Problems ?? []);
 
+const isStatusAwaited = computed(() => liveStatus.value.value === undefined && liveStatus.value.failure === undefined);
+
+/** Holds instances back until the first status has arrived or failed, because they look healthy without ejections. */
+export function afterStatus<T>(live: Live<T>): Live<T> {
+	return isStatusAwaited.value && live.failure === undefined ? notLoaded : live;
+}
+
 export const lostServers = computed(() => findLostServers(liveServers.value.value));
 /**
  * The last status of a cluster with a leader. Without one, the agent knows nothing of other machines' ejections and
@@ -135,7 +142,7 @@ export function StatusLoader() {
 	const polledStatus = usePolled(readStatus, statusPollMs);
 	const servers = usePolled((abortSignal) => fetchJson<AutopilotState>(paths.servers, abortSignal));
 
-	usePublish(liveServices, live);
+	usePublish(liveServices, afterStatus(live));
 	usePublish(liveStatus, polledStatus);
 	usePublish(liveServers, servers);
 

@@ -1,12 +1,13 @@
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { Timeline, TimelineEntry } from "../../protocol/api/index.ts";
 import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
-import { useEjectionPeriods } from "../api/incidents.ts";
+import { type Ejections, useEjectionPeriods } from "../api/incidents.ts";
 import { interruption, staleness } from "../api/live.ts";
+import { ejectionOf } from "../api/situation.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
 import { withShortDefaultReason } from "../cause.ts";
-import { type EjectionPeriod, withEjection } from "../ejections.ts";
+import { withEjection } from "../ejections.ts";
 import { type State, stateOfCheck } from "../health.ts";
 import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
 import { capitalize } from "../words.ts";
@@ -20,17 +21,30 @@ import { formatAge, formatTime, now, withDrainTime } from "./time.tsx";
 
 type Checks = Parameters<typeof buildSpans>[0];
 
+/** An instance with all its checks, or with an empty ID a node with its own. */
+interface Subject {
+	readonly node: string;
+	readonly ID: string;
+	readonly CreateIndex: number;
+	readonly checks: Checks;
+}
+
+const keyOf = (node: string, id: string) => `${node}\t${id}`;
+
 interface History {
 	readonly entries: readonly TimelineEntry[];
+	/** The checks at the time of the read. A later state has no entry yet, and would seem to have always applied. */
+	readonly checks: ReadonlyMap<string, Checks>;
 	readonly readAtMs: number;
 	/** The start of the period that the entries cover. Earlier states are unknown. */
 	readonly knownFromMs: number;
 }
 
-/** The changes that the bars on the page show. */
-const loadedHistory = signal<History | undefined>(undefined);
-/** The ejections that the bars show. Undefined if they are unknown, in which case the bars show only checks. */
-const loadedEjections = signal<readonly EjectionPeriod[] | undefined>(undefined);
+const readHistory = signal<History | undefined>(undefined);
+/** The ejections that the bars show. If they are unknown, the bars show only checks. */
+const loadedEjections = signal<Ejections | undefined>(undefined);
+/** The changes that the bars on the page show. They wait for the ejections, without which they could be too green. */
+const loadedHistory = computed(() => loadedEjections.value && readHistory.value);
 
 /**
  * The maximum number of entries that the agent returns in one response. If there are more, only the newest are read,
@@ -40,25 +54,23 @@ const changesMax = 1000;
 const minuteMs = 60_000;
 
 /**
- * Loads the changes of a service or node once for all the bars on its page. Pass the checks and the instances that the
- * page shows, so that the changes are reread when a status changes, or an instance is registered again.
+ * Loads the changes of a service or node once for all the bars on its page. They are reread when a status of the
+ * `subjects` changes, or an instance is registered again.
  */
-export function useTimelineHistory(
-	kind: "service" | "node",
-	name: string,
-	checks: Checks,
-	instances: readonly { readonly CreateIndex: number }[],
-): void {
+export function useTimelineHistory(kind: "service" | "node", name: string, subjects: readonly Subject[]): void {
 	const { minutes } = chosenRange();
-	const statuses = checks.map((check) => `${check.CheckID} ${stateOfCheck(check)}`).join("\n");
-	const registrations = instances.map(({ CreateIndex }) => CreateIndex).join();
+	const statuses = subjects
+		.flatMap(({ checks }) => checks)
+		.map((check) => `${check.CheckID} ${stateOfCheck(check)}`)
+		.join("\n");
+	const registrations = subjects.map(({ CreateIndex }) => CreateIndex).join();
 
 	useEffect(() => {
 		const controller = new AbortController();
 		const query = { [kind]: name, kind: "check,service,node", since: `${minutes}m`, limit: String(changesMax) };
 		readTimeline(query, controller.signal).then(
 			({ value }) => {
-				loadedHistory.value = toHistory(value, minutes);
+				readHistory.value = toHistory(value, subjects, minutes);
 			},
 			// The page already reports that the agent is unreachable. Without changes, no bars are drawn.
 			() => {},
@@ -76,13 +88,17 @@ export function useTimelineHistory(
 	// Clear the history when the user leaves the page, so that the next page does not draw it.
 	useEffect(
 		() => () => {
-			loadedHistory.value = undefined;
+			readHistory.value = undefined;
 		},
 		[kind, name],
 	);
 }
 
-function toHistory({ HistorySince: since, Next: next, Entries: entries }: Timeline, minutes: number): History {
+function toHistory(
+	{ HistorySince: since, Next: next, Entries: entries }: Timeline,
+	subjects: readonly Subject[],
+	minutes: number,
+): History {
 	const readAtMs = Date.now();
 	// If the response was truncated, it covers only the time since its oldest entry. Otherwise, it covers everything
 	// since the agent began to record changes.
@@ -91,13 +107,16 @@ function toHistory({ HistorySince: since, Next: next, Entries: entries }: Timeli
 		readAtMs - minutes * minuteMs,
 		coveredSince === undefined ? readAtMs : Date.parse(coveredSince),
 	);
-	return { entries, readAtMs, knownFromMs };
+	const checks = new Map(subjects.map(({ node, ID, checks }) => [keyOf(node, ID), checks]));
+	return { entries, checks, readAtMs, knownFromMs };
 }
 
 /** Returns the changes that the page has read for its bars, newest first. */
 export function loadedChanges(): readonly TimelineEntry[] {
-	return loadedHistory.value?.entries ?? [];
+	return readHistory.value?.entries ?? [];
 }
+
+const loadedChecks = (node: string, id: string) => readHistory.value?.checks.get(keyOf(node, id)) ?? [];
 
 /** Returns the states of some checks over time, oldest first. */
 function spansForChecks(checks: Checks, entries: readonly TimelineEntry[]): readonly Span[] {
@@ -107,25 +126,33 @@ function spansForChecks(checks: Checks, entries: readonly TimelineEntry[]): read
 	return buildSpans(checks, entries, { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
 }
 
-export function spansOfInstance(service: string, node: string, id: string, checks: Checks): readonly Span[] {
+export function spansOfInstance(service: string, node: string, id: string): readonly Span[] {
 	// The checks of the node have no service ID, and affect every instance.
 	const isRelevant = ({ Kind, Node, ServiceID = id }: TimelineEntry) =>
 		Kind !== "node" && Node === node && ServiceID === id;
-	const ofChecks = spansForChecks(checks, loadedChanges().filter(isRelevant));
+	const ofChecks = spansForChecks(loadedChecks(node, id), loadedChanges().filter(isRelevant));
 
 	const name = shortInstanceName({ ID: id, Node: node });
-	const ejections = loadedEjections.value?.filter((each) => each.service === service && each.names.includes(name));
-	return (ejections ?? []).reduce(withEjection, ofChecks);
+	const recorded = loadedEjections.value === "unknown" ? [] : (loadedEjections.value ?? []);
+	const spans = recorded
+		.filter((each) => each.service === service && each.names.includes(name))
+		.reduce(withEjection, ofChecks);
+
+	// The leader records an ejection only after some seconds.
+	const lastMs = spans.at(-1)?.toMs;
+	if (lastMs === undefined || ejectionOf(node, id) === undefined) return spans;
+	return withEjection(spans, { service, names: [name], fromMs: lastMs - 1, toMs: lastMs, reason: "" });
 }
 
 /** Returns the states of one of a node's own checks. The page has read only the changes of that node. */
-export function spansOfNodeCheck(check: Checks[number]): readonly Span[] {
-	const entries = loadedChanges().filter(({ Kind, CheckID }) => Kind === "node" || CheckID === check.CheckID);
+export function spansOfNodeCheck(node: string, id: string): readonly Span[] {
+	const entries = loadedChanges().filter(({ Kind, CheckID }) => Kind === "node" || CheckID === id);
 	const withOnlyThis = (entry: TimelineEntry) => {
-		const status = entry.Checks?.[check.CheckID];
-		return { ...entry, Checks: status === undefined ? {} : { [check.CheckID]: status } };
+		const status = entry.Checks?.[id];
+		return { ...entry, Checks: status === undefined ? {} : { [id]: status } };
 	};
-	return spansForChecks([check], entries.map(withOnlyThis));
+	const checks = loadedChecks(node, "").filter(({ CheckID }) => CheckID === id);
+	return spansForChecks(checks, entries.map(withOnlyThis));
 }
 
 const cellCount = 30;
@@ -212,7 +239,7 @@ export function CurrentState({ state, checks, spans, ejection = "" }: CurrentSta
 const legendStates = ["passing", "warning", "critical", "maintenance", "starting", "absent", "none"] as const;
 
 export function Legend() {
-	const showsEjections = loadedEjections.value !== undefined;
+	const showsEjections = Array.isArray(loadedEjections.value);
 	return (
 		<ul class="legend">
 			<li>

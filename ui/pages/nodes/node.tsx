@@ -4,7 +4,7 @@ import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import { type BriefNode, useFullChecks, useNode } from "../../api/catalog.ts";
 import { staleness } from "../../api/live.ts";
 import { describeVersion, isServer, useMembers } from "../../api/members.ts";
-import { ejectionOf, instanceState, lostServers } from "../../api/situation.ts";
+import { afterStatus, ejectionOf, instanceState, lostServers } from "../../api/situation.ts";
 import { type Check, checkName, Outputs, worstFirst } from "../../components/checks.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { NodeActions } from "../../components/node-actions.tsx";
@@ -34,7 +34,7 @@ import { Sessions } from "./sessions.tsx";
 
 /** Shows what runs on a node, and whether it is reachable. */
 export function NodePage({ name }: { readonly name: string }) {
-	const live = useNode(name).value;
+	const live = afterStatus(useNode(name).value);
 	const { value: node } = live;
 
 	// Remember when the node left. The node is undefined while it is loading, and null if it does not exist.
@@ -79,7 +79,15 @@ export function NodePage({ name }: { readonly name: string }) {
 
 function Details({ node }: { readonly node: BriefNode }) {
 	const { Node: name } = node;
-	useTimelineHistory("node", name, node.Checks, node.Services);
+	useTimelineHistory("node", name, [
+		{ node: name, ID: "", CreateIndex: 0, checks: selectChecks(node, "") },
+		...node.Services.map(({ ID, CreateIndex }) => ({
+			node: name,
+			ID,
+			CreateIndex,
+			checks: selectChecks(node, "", ID),
+		})),
+	]);
 	const checks = worstFirst(useFullChecks(name, "", selectChecks(node, "")));
 	const member = useMembers(name)?.get(name);
 	// Hide `consul-version`, because disco's agents set it to the Consul API version that they implement, which could be
@@ -98,7 +106,11 @@ function Details({ node }: { readonly node: BriefNode }) {
 				}}
 			/>
 			<Section title="Checks" actions={<TimeChoice />}>
-				{checks.length === 0 ? <p class="empty">This node has no checks of its own.</p> : <Checks checks={checks} />}
+				{checks.length === 0 ? (
+					<p class="empty">This node has no checks of its own.</p>
+				) : (
+					<Checks node={name} checks={checks} />
+				)}
 			</Section>
 			<Section title="Instances">
 				<Instances node={node} />
@@ -113,7 +125,7 @@ function Details({ node }: { readonly node: BriefNode }) {
 
 const historyColumn = { label: "History", head: <TimeAxis />, width: 253, class: "beside" };
 
-function Checks({ checks }: { readonly checks: readonly Check[] }) {
+function Checks({ node, checks }: { readonly node: string; readonly checks: readonly Check[] }) {
 	return (
 		<Table
 			label="Checks"
@@ -128,12 +140,12 @@ function Checks({ checks }: { readonly checks: readonly Check[] }) {
 			)}
 			columns={[
 				{ label: "Check", width: 340, cell: (check) => <Name text={checkName(check)} state={stateOfCheck(check)} /> },
-				{ ...historyColumn, cell: (check) => <Bars spans={spansOfNodeCheck(check)} /> },
+				{ ...historyColumn, cell: (check) => <Bars spans={spansOfNodeCheck(node, check.CheckID)} /> },
 				{
 					label: "State",
 					class: "below apart quiet",
 					cell: (check) => (
-						<CurrentState state={stateOfCheck(check)} checks={[check]} spans={spansOfNodeCheck(check)} />
+						<CurrentState state={stateOfCheck(check)} checks={[check]} spans={spansOfNodeCheck(node, check.CheckID)} />
 					),
 				},
 			]}
@@ -175,7 +187,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 				{ label: "Port", width: 60, class: "quiet", cell: ({ Port }) => <code>{Port || ""}</code> },
 				{
 					...historyColumn,
-					cell: ({ ID, Service, checks }) => <Bars spans={spansOfInstance(Service, name, ID, checks)} />,
+					cell: ({ ID, Service }) => <Bars spans={spansOfInstance(Service, name, ID)} />,
 				},
 				{
 					label: "State",
@@ -184,7 +196,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 						<CurrentState
 							state={state}
 							checks={checks}
-							spans={spansOfInstance(Service, name, ID, checks)}
+							spans={spansOfInstance(Service, name, ID)}
 							ejection={ejectionOf(name, ID)}
 						/>
 					),

@@ -123,7 +123,7 @@ function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
 	const state = stateOfProblem(problem);
 	return {
 		key: `${Code} ${Subject.Name} ${earlierDuplicates.length}`,
-		problem,
+		problem: { ...problem, Since: service?.faultSince ?? problem.Since },
 		state: service !== undefined && severity[service.state] < severity[state] ? service.state : state,
 		health: service?.health ?? (IsHanging ? "Hangs" : capitalize(Code.replaceAll("-", " "))),
 		reason: service?.reason || problem.Reason,

@@ -63,8 +63,12 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 	useTimelineHistory(
 		"service",
 		service,
-		instances.flatMap(({ Checks: checks }) => checks),
-		instances.map(({ Service }) => Service),
+		instances.map(({ Node, Service: { ID, CreateIndex }, Checks }) => ({
+			node: Node.Node,
+			ID,
+			CreateIndex,
+			checks: Checks,
+		})),
 	);
 
 	const hasWeights = instances.some((entry) => weightOf(entry) !== 1);
@@ -138,7 +142,7 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 
 /** Returns the history of an instance. For an instance on a lost server, the time since the loss is shown as down. */
 function rowSpans({ entry, node, id }: InstanceRow): readonly Span[] {
-	const spans = spansOfInstance(entry?.Service.Service ?? "", node, id, entry?.Checks ?? []);
+	const spans = spansOfInstance(entry?.Service.Service ?? "", node, id);
 	const last = spans.at(-1);
 	if (entry !== undefined || last === undefined) return spans;
 

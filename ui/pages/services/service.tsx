@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import { type BriefEntry, useInstances } from "../../api/catalog.ts";
-import { faults, instanceState, lostServers, routes, sumTraffic } from "../../api/situation.ts";
+import { afterStatus, faults, instanceState, lostServers, routes, sumTraffic } from "../../api/situation.ts";
 import { CopyButton, copy } from "../../components/copy.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -29,7 +29,7 @@ const faultsMax = 5;
 
 /** Shows a service's instances, why they are unhealthy, and who uses the service. */
 export function ServicePage({ name, instance }: ServicePageProps) {
-	const live = useInstances(name).value;
+	const live = afterStatus(useInstances(name).value);
 	const { value: instances = [] } = live;
 	const hasLostInstances = lostServers.value.some(({ services }) => services.includes(name));
 
