@@ -35,7 +35,7 @@ async function announce(fields: Partial<Announcement>): Promise<void> {
 	onTestFinished(async () => {
 		clearInterval(timer);
 		// An announcement is valid for 30 seconds, during which the next test would see its problems.
-		await client.consumers.announce({ ...tool, Ready: true, Summary: "", Files: [], ...fields, Problems: [] });
+		await client.consumers.announce({ ...tool, Ready: true, Summary: "", Files: [] });
 	});
 }
 
@@ -150,7 +150,6 @@ it("shows no instance as healthy before the status with its ejections has arrive
 	await row(page, /Ejected cart-2/).waitFor();
 	// The page looks for the ejection's record, which the leader may not have written yet.
 	await ui.leave("404");
-	await announceRoute("cart", undefined, { "cart-1": {}, "cart-2": {} });
 });
 
 it("does not date a new maintenance back while its change is being read", async () => {
