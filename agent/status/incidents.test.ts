@@ -227,6 +227,16 @@ describe("the record of incidents", () => {
 		]);
 	});
 
+	it.each([
+		["some failing requests", { ...failing, State: "degraded" } as const],
+		["an ejection", ejected],
+	])("stays small for a route that flaps between an outage and %s", (_, milder) => {
+		const { run } = leader();
+		const flap = () => [...run(30, [balancer("m1", failing)]), ...run(30, [balancer("m1", milder)])];
+		const notes = Array.from({ length: 30 }, flap);
+		expect(notes.slice(10).flat()).toEqual([]);
+	});
+
 	it("does not date an ejection from another instance's failing check", () => {
 		const { run } = leader();
 		run(600, [balancer("m1", { ...ok, State: "degraded", Cause: "check-failing", Since: at(0) })]);

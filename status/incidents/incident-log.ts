@@ -25,6 +25,8 @@ const durationMsMin = 30_000;
  * incident is closed. An ejection also ends when all instances begin to fail, and that outage is detected only later.
  */
 const closeDelays = { down: { firstMs: 10_000, maxMs: 1_800_000 }, degraded: { firstMs: 30_000, maxMs: 1_800_000 } };
+/** After this many ends, a route counts as flapping, and even an ejection has to wait for the delay. */
+const earlyEndsMax = 5;
 /** The time between two status reports. */
 const reportMs = 5_000;
 /** The minimum delay between two updates of an open incident. It doubles with each update. */
@@ -185,6 +187,12 @@ function isIncidentOver(stored: Incident, route: MergedRoute | undefined): boole
 	return route === undefined || isMilder(route, stored) || isCertificateResolved(route, stored);
 }
 
+/** Returns whether a route that has an incident serves its visitors, because it has ejected the failing instances. */
+function isOnlyEjecting({ Cause, Balancers, IsUnconfirmed }: MergedRoute): boolean {
+	const isServing = !IsUnconfirmed && Balancers.every(({ State }) => State !== "down");
+	return isServing && (Cause === "ejected" || !isDetectedFromTraffic(Cause));
+}
+
 function isMilder(route: MergedRoute, stored: Incident): boolean {
 	return stored.State === "down" && route.State !== "down";
 }
@@ -240,8 +248,7 @@ function buildIncident(
 	const reporters = Balancers.filter(({ Host }) => hosts.includes(Host));
 
 	const text = hidePasswords(route.Problems.join("; "));
-	const isOnlyEjection = down.length === 0 && !isDetectedFromTraffic(route.Cause);
-	const Cause = isOnlyEjection ? "ejected" : route.Cause;
+	const Cause = isOnlyEjecting(route) ? "ejected" : route.Cause;
 	const sinceMs = Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs);
 	// The route may have had a milder problem before this incident, such as one failing check.
 	const earliestMs = State === "down" ? degradedMs : Cause === "ejected" ? noticedMs - reportMs : 0;
@@ -249,7 +256,7 @@ function buildIncident(
 		State,
 		Since: new Date(Math.max(sinceMs, earliestMs)).toISOString(),
 		Cause,
-		...(!isOnlyEjection && route.Cause === "no-instance" && { HasInstances: route.Instances.length > 0 }),
+		...(Cause === "no-instance" && { HasInstances: route.Instances.length > 0 }),
 		Text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
 		Ejected: State === "down" ? [] : Ejected.sort().slice(0, namesMax),
 		...(State === "degraded" && Ejected.length > 0 && { Service: route.Service }),
@@ -362,7 +369,7 @@ function hasWorsened({ State, EndedAt = "" }: Incident, observed: Incident): boo
 /**
  * Returns the next write for an incident whose problem is gone, if one is due. `EndedAt` is stored immediately, so that
  * a restart cannot undo the end. The incident is closed, which users see, only after some time has passed without a
- * relapse, or if its key is needed for the next problem of the `route`.
+ * relapse, or if its key is needed for an ejection on the `route`, which serves again.
  */
 function endIncident(
 	incident: Incident,
@@ -379,8 +386,8 @@ function endIncident(
 	if (early !== undefined) return early;
 
 	const atMs = Date.parse(incident.EndedAt);
-	const hasSuccessor = route !== undefined && !route.IsUnconfirmed;
-	if (!hasSuccessor && nowMs - atMs < backoffMs(closeDelays[incident.State], history.ends + 1)) return undefined;
+	const isKeyNeeded = route !== undefined && isOnlyEjecting(route) && history.ends < earlyEndsMax;
+	if (!isKeyNeeded && nowMs - atMs < backoffMs(closeDelays[incident.State], history.ends + 1)) return undefined;
 
 	return closeIncident(incident, history, exists() ? "ended" : "removed", atMs);
 }
