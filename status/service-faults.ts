@@ -15,7 +15,7 @@ export interface Fault {
 	readonly service: string;
 	readonly kind: (typeof kinds)[number];
 	readonly reason: string;
-	/** Since when the route, or the container, has had a problem. */
+	/** For a route or an ejection, since when the route has had a problem. */
 	readonly since?: string | undefined;
 	/** Set if all routes of the service are down. */
 	readonly isTotal?: true;
@@ -23,7 +23,7 @@ export interface Fault {
 	readonly routedCount?: number;
 }
 
-type Crash = Pick<Problem, "Code" | "Text" | "Reason" | "Services"> & Partial<Pick<Problem, "Since">>;
+type Crash = Pick<Problem, "Code" | "Text" | "Reason" | "Services">;
 
 /**
  * Returns the faults of each service, worst first: its routes whose instances fail, one for each ejected instance, and
@@ -69,8 +69,8 @@ export function findFaults(
 			since: ejectingSince.get(Service),
 		}),
 	);
-	const ofCrashes = crashes.flatMap(({ Code, Text, Reason = Text, Services = [], Since }) =>
-		isCrashCode(Code) ? Services.map((service): Fault => ({ service, kind: Code, reason: Reason, since: Since })) : [],
+	const ofCrashes = crashes.flatMap(({ Code, Text, Reason = Text, Services = [] }) =>
+		isCrashCode(Code) ? Services.map((service): Fault => ({ service, kind: Code, reason: Reason })) : [],
 	);
 
 	const all = [...ofRoutes, ...ofEjections, ...ofCrashes];

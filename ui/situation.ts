@@ -82,7 +82,7 @@ export interface ServiceState {
 	readonly reason: string;
 	/** `faultSince` if it is set, and otherwise when the checks last changed. */
 	readonly changedAt: number | undefined;
-	/** Set if the reason is a fault that the checks do not show: when it began. */
+	/** Set if the reason is a failing route or an ejection: when the route's problem began. */
 	readonly faultSince?: string | undefined;
 	/** Undefined if all instances were lost with a server. */
 	readonly summary: BriefServiceSummary | undefined;

@@ -2,7 +2,7 @@ import type { KvPair, TimelineEntry } from "../../protocol/api/index.ts";
 import { type Incident, incidentPrefix, parseIncident } from "../../protocol/routes/incidents.ts";
 import { type EjectionPeriod, findEjectionPeriods } from "../ejections.ts";
 import { decodeBase64 } from "./keys.ts";
-import { useRead } from "./live.ts";
+import { interruption, useRead } from "./live.ts";
 import { fetchJson, type JsonResponse, StatusError } from "./request.ts";
 import { balancers, ejections } from "./situation.ts";
 import { readTimeline } from "./timeline.ts";
@@ -29,7 +29,10 @@ export function useEjectionPeriods(minutes: number): Ejections | undefined {
 		return findEjectionPeriods(value.Entries, mayBeOpen ? await readOpenIncidents(signal) : new Map());
 	};
 	// After a failure, the legend says that the bars show only checks.
-	return useRead((signal) => read(signal).catch(() => "unknown" as const), [lastChange, isPolled, minutes]);
+	return useRead(
+		(signal) => read(signal).catch(() => "unknown" as const),
+		[lastChange, isPolled, minutes, interruption.value === undefined],
+	);
 }
 
 /** Reads the ID of the last change to any incident. It is undefined without balancers, or without permission. */

@@ -55,7 +55,7 @@ export const faults = computed(() => {
 	return findFaults(Routes, Problems);
 });
 export const services = computed(() =>
-	buildServiceStates(liveServices.value.value ?? [], lostServers.value, faults.value),
+	buildServiceStates(afterStatus(liveServices.value).value ?? [], lostServers.value, faults.value),
 );
 /** The services as their checks show them, which explains the state of their routes. */
 const checkedServices = computed(() => buildServiceStates(liveServices.value.value ?? [], lostServers.value));
@@ -142,7 +142,7 @@ export function StatusLoader() {
 	const polledStatus = usePolled(readStatus, statusPollMs);
 	const servers = usePolled((abortSignal) => fetchJson<AutopilotState>(paths.servers, abortSignal));
 
-	usePublish(liveServices, afterStatus(live));
+	usePublish(liveServices, live);
 	usePublish(liveStatus, polledStatus);
 	usePublish(liveServers, servers);
 

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { notLoaded } from "../../api/live.ts";
-import { liveServices, routes, services } from "../../api/situation.ts";
+import { afterStatus, liveServices, routes, services } from "../../api/situation.ts";
 import { isAnonymous } from "../../api/token.ts";
 import { Command, CopyJson } from "../../components/copy.tsx";
 import { renderTags } from "../../components/facts.tsx";
@@ -27,7 +27,7 @@ interface Row extends ServiceState {
 
 /** Lists the services and their health. */
 export function ServicesPage() {
-	const live = liveServices.value;
+	const live = afterStatus(liveServices.value);
 	const isFiltered = getParameter("filter") !== "";
 	const searchTexts = useSignal<SearchTexts>(notLoaded);
 
