@@ -5,6 +5,7 @@ import {
 	countsSince,
 	departureSeconds,
 	failedRequests,
+	finishedRequests,
 	meanResponseMs,
 	noCounts,
 } from "../../protocol/traffic/index.ts";
@@ -69,11 +70,14 @@ export class Tally {
 		// Rates are rounded to one decimal place.
 		const rate = (count: number) => Math.round((10 * count) / seconds) / 10;
 		const MeanMs = period.Responses > 0 ? Math.round(meanResponseMs(period)) : this.report.MeanMs;
+		// A request that waits fails in a later period, so errors are compared with the requests that have ended.
+		const errors = failedRequests(period) + GaveUp;
+		const requests = errors > 0 ? finishedRequests(period) + GaveUp : period.Requests;
 		const report = {
 			Requests: counts.Requests,
 			Errors: failedRequests(counts) + this.gaveUp,
-			RequestsPerSecond: rate(period.Requests),
-			ErrorsPerSecond: rate(failedRequests(period) + GaveUp),
+			RequestsPerSecond: rate(requests),
+			ErrorsPerSecond: rate(errors),
 			...(counts.ClientErrors > 0 && { ClientErrors: counts.ClientErrors }),
 			...(counts.Open > 0 && { Open: counts.Open }),
 			...(MeanMs !== undefined && { MeanMs }),

@@ -135,7 +135,7 @@ export interface RouteTraffic {
 	/** Totals since the balancer started. */
 	readonly Requests: number;
 	readonly Errors: number;
-	/** Rates over the last few seconds. */
+	/** Rates over the last few seconds. While there are errors, a request counts when its outcome is known. */
 	readonly RequestsPerSecond: number;
 	readonly ErrorsPerSecond: number;
 	/** Responses with a 4xx status since the balancer started, and requests in progress. Each is absent if it is 0. */
