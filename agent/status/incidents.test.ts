@@ -223,7 +223,7 @@ describe("the record of incidents", () => {
 		run(30, [balancer("m1", failing)]);
 		expect(run(15, [balancer("m1", { ...ejected, Since: at(920) })])).toEqual([
 			"down 920 ended 950: GET / returns 500",
-			"degraded 955: shop-2@m1: ejected",
+			"degraded 950: shop-2@m1: ejected",
 		]);
 	});
 

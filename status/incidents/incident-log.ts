@@ -73,6 +73,8 @@ interface RouteHistory {
 	differsSinceMs?: number | undefined;
 	/** When the route was last seen degraded. An outage began later, even if its instances were already failing. */
 	degradedMs?: number;
+	/** Since when the route has only had ejected instances. */
+	ejectingSinceMs?: number | undefined;
 	/** The cause that the statuses have shown last. */
 	latestCause?: DatedCause;
 	/** The causes from before the incident was stored, oldest first. Each one stays here until it is stored. */
@@ -110,6 +112,8 @@ export class IncidentLog {
 			const stored = recorded.get(key);
 			const route = current.get(key);
 			if (route?.State === "degraded") history.degradedMs = nowMs;
+			const isEjecting = route !== undefined && isOnlyEjecting(route);
+			history.ejectingSinceMs = isEjecting ? (history.ejectingSinceMs ?? nowMs) : undefined;
 
 			const isOver = stored !== undefined && isIncidentOver(stored, route);
 			const differsFromStored = stored === undefined || (isOver && !mayHideRoutes(status));
@@ -131,6 +135,7 @@ export class IncidentLog {
 		for (const history of this.#previouslySeen) {
 			if (seen.has(history)) continue;
 			history.differsSinceMs = undefined;
+			history.ejectingSinceMs = undefined;
 			history.earlyCauses = [];
 		}
 		this.#previouslySeen = [...seen];
@@ -207,7 +212,7 @@ function recordProblem(
 ): Omit<IncidentWrite, "key"> | undefined {
 	if (route === undefined || route.IsUnconfirmed) return undefined;
 
-	const observed = buildIncident(route, status, history.differsSinceMs ?? nowMs, history.degradedMs);
+	const observed = buildIncident(route, status, history.differsSinceMs ?? nowMs, history);
 	const { latestCause } = history;
 	const isSame = latestCause !== undefined && hasSameCause(latestCause.observed, observed);
 	history.latestCause = isSame ? latestCause : { observed, sinceMs: nowMs };
@@ -237,7 +242,7 @@ function buildIncident(
 	route: MergedRoute,
 	{ Balancers = [] }: ClusterStatus,
 	noticedMs: number,
-	degradedMs = 0,
+	{ degradedMs = 0, ejectingSinceMs, ended }: RouteHistory,
 ): Incident {
 	const State = route.State === "down" ? "down" : "degraded";
 	const Ejected = route.Instances.filter((instance) => instance.Ejected).map(shortInstanceName);
@@ -251,7 +256,8 @@ function buildIncident(
 	const Cause = isOnlyEjecting(route) ? "ejected" : route.Cause;
 	const sinceMs = Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs);
 	// The route may have had a milder problem before this incident, such as one failing check.
-	const earliestMs = State === "down" ? degradedMs : Cause === "ejected" ? noticedMs - reportMs : 0;
+	const ejectedMs = ejectingSinceMs === undefined ? 0 : Math.max(ejectingSinceMs - reportMs, ended?.atMs ?? 0);
+	const earliestMs = State === "down" ? degradedMs : ejectedMs;
 	return {
 		State,
 		Since: new Date(Math.max(sinceMs, earliestMs)).toISOString(),
