@@ -1,6 +1,6 @@
 import type { TimelineEntry } from "../protocol/api/index.ts";
 import { type Incident, type IncidentEvent, parseIncidentNote } from "../protocol/routes/incidents.ts";
-import type { Span } from "./spans.ts";
+import { overlay, type Span } from "./spans.ts";
 
 /** A period in which some instances of a service were ejected. `toMs` is infinite while it lasts. */
 export interface EjectionPeriod extends Pick<Span, "fromMs" | "toMs" | "reason"> {
@@ -53,16 +53,5 @@ function toPeriod({ Service, Ejected = [], HasBreaks }: IncidentEvent, fromMs: n
 
 /** Draws an ejection over the states in which the instance would have served, as `stateOfInstance` does for now. */
 export function withEjection(spans: readonly Span[], { fromMs, toMs, reason }: EjectionPeriod): readonly Span[] {
-	return spans.flatMap((span): readonly Span[] => {
-		const overlap = { fromMs: Math.max(span.fromMs, fromMs), toMs: Math.min(span.toMs, toMs) };
-		const isServing = span.state === "passing" || span.state === "warning";
-		if (!isServing || overlap.fromMs >= overlap.toMs) return [span];
-
-		const parts: readonly Span[] = [
-			{ ...span, toMs: overlap.fromMs },
-			{ ...overlap, state: "ejected", reason },
-			{ ...span, fromMs: overlap.toMs },
-		];
-		return parts.filter((part) => part.fromMs < part.toMs);
-	});
+	return overlay(spans, { fromMs, toMs, reason, state: "ejected" });
 }

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { TimelineEntry } from "../protocol/api/index.ts";
-import { buildCells, buildSpans } from "./spans.ts";
+import { leaderlessNote } from "../protocol/api/timeline.ts";
+import { buildCells, buildSpans, findLeaderlessSpans, overlay } from "./spans.ts";
 
 const minute = 60_000;
 const time = (at: number) => new Date(at * minute).toISOString();
@@ -105,4 +106,21 @@ test("a cell shows its worst state, however short it was", () => {
 	const limits = [0, 10, 25, 26, 40];
 	const spans = states.map((state, at) => ({ state, reason: "", fromMs: limits[at] ?? 0, toMs: limits[at + 1] ?? 0 }));
 	expect(buildCells(spans, { fromMs: 0, toMs: 40 }, 4).map((span) => span?.state)).toEqual(states);
+});
+
+test("a time without a leader is unknown, even in a bar that is healthy otherwise", () => {
+	const range = { fromMs: 0, toMs: 60 * minute };
+	const leaders: readonly TimelineEntry[] = [
+		{ ID: "2.0", Time: time(21), Kind: "leader", Note: leaderlessNote(20 * minute) },
+		{ ID: "1.0", Time: time(5), Kind: "leader" },
+	];
+	const healthy = buildSpans([{ CheckID: "http", Status: "passing" }], [], range);
+
+	const spans = findLeaderlessSpans(leaders).reduce(overlay, healthy);
+	expect(spans.map(({ fromMs, state }) => `${fromMs / minute} ${state}`)).toEqual([
+		"0 passing",
+		"20 unknown",
+		"21 passing",
+	]);
+	expect(buildCells(spans, range, 2).map((span) => span?.state)).toEqual(["unknown", "passing"]);
 });

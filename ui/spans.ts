@@ -1,5 +1,6 @@
 import { stateOfCheck as stateOfStatus, type TimelineEntry } from "../protocol/api/index.ts";
 import type { CheckFacts } from "../protocol/api/instance-state.ts";
+import { leaderlessSinceMs } from "../protocol/api/timeline.ts";
 import { type State, severity, stateOfCheck } from "./health.ts";
 import { isLoss } from "./situation.ts";
 
@@ -61,6 +62,31 @@ export function buildSpans(checks: readonly Check[], entries: readonly TimelineE
 
 	prepend(range.fromMs, lastChecks === undefined ? { state: undefined, reason: "" } : undefined);
 	return spans;
+}
+
+/** Replaces the states in which an instance or node would have served, for the time of `period`. */
+export function overlay(spans: readonly Span[], period: Span): readonly Span[] {
+	return spans.flatMap((span): readonly Span[] => {
+		const overlap = { fromMs: Math.max(span.fromMs, period.fromMs), toMs: Math.min(span.toMs, period.toMs) };
+		const isServing = span.state === "passing" || span.state === "warning";
+		if (!isServing || overlap.fromMs >= overlap.toMs) return [span];
+
+		const parts = [
+			{ ...span, toMs: overlap.fromMs },
+			{ ...period, ...overlap },
+			{ ...span, fromMs: overlap.toMs },
+		];
+		return parts.filter((part) => part.fromMs < part.toMs);
+	});
+}
+
+/** Returns the long periods without a leader, in which the timeline could not record any failure. */
+export function findLeaderlessSpans(entries: readonly TimelineEntry[]): readonly Span[] {
+	return entries.flatMap((entry) => {
+		const fromMs = leaderlessSinceMs(entry);
+		if (fromMs === undefined) return [];
+		return { fromMs, toMs: Date.parse(entry.Time), state: "unknown", reason: "nothing was recorded" } as const;
+	});
 }
 
 const absent = { state: "absent", reason: "" } as const;

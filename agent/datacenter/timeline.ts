@@ -1,6 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { leaderlessNote } from "../../protocol/api/timeline.ts";
 import {
 	createWriteOrigin,
 	type Leadership,
@@ -9,7 +10,12 @@ import {
 	type TimelineEndpoints,
 } from "../endpoints/index.ts";
 
+/** An ordinary election is shorter than this, and the agents report what has changed during it. */
+const leaderlessMsMin = 10_000;
+
 interface TimelineDependencies {
+	/** Returns how long the cluster had no leader before the present one. */
+	readonly leaderlessMs: () => number;
 	readonly clock: Clock;
 	readonly logger: Logger;
 	readonly leadership?: Leadership;
@@ -28,18 +34,23 @@ export function timelineEndpoints(server: Server, deps: TimelineDependencies): T
 	};
 }
 
-/** Records in the log that this server has become the leader. Nothing is recorded in a single-server cluster. */
+/**
+ * Records in the log that this server has become the leader, and since when nobody could record anything. Nothing is
+ * recorded in a single-server cluster.
+ */
 async function recordLeader(
 	{ write, store }: Server,
-	{ clock, logger, serverPool }: TimelineDependencies,
+	{ clock, logger, serverPool, leaderlessMs }: TimelineDependencies,
 ): Promise<void> {
 	const servers = serverPool?.servers() ?? [];
 	const node = servers.find(({ leader }) => leader)?.node ?? "";
-	if (node === "" || node === store.recordedLeader() || servers.length < 2) return;
+	const gapMs = leaderlessMs();
+	const gap = gapMs < leaderlessMsMin ? undefined : { note: leaderlessNote(clock.nowMs() - gapMs) };
+	if (node === "" || servers.length < 2 || (node === store.recordedLeader() && gap === undefined)) return;
 
 	try {
 		const options = { datacenter: "", token: "" };
-		await write(options, { kind: "leader", node, origin: createWriteOrigin(options, clock) });
+		await write(options, { kind: "leader", node, origin: { ...createWriteOrigin(options, clock), ...gap } });
 	} catch (error) {
 		// No retry is needed, because the next leader records itself.
 		logger.debug("failed to record the new leader in the timeline", { error: errorMessage(error) });

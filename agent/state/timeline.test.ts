@@ -147,6 +147,19 @@ describe("the timeline", () => {
 		expect(read({ key: "disco/routes/state/owners/" })).toHaveLength(1);
 	});
 
+	it("lists the same leader again only with a note", () => {
+		const { store } = start();
+		store.leaderChanged(1, "s1", at(1));
+		store.leaderChanged(2, "s1", at(2));
+		store.leaderChanged(3, "s1", { ...at(3), note: "gap" });
+
+		const { changes } = store.timeline({ limit: 10, kinds: ["leader"] }).value;
+		expect(changes.map(({ index, before, note }) => [index, before, note])).toEqual([
+			[3, undefined, "gap"],
+			[1, undefined, undefined],
+		]);
+	});
+
 	it("survives a snapshot", () => {
 		const { store, status, set, read } = start();
 		for (let change = 1; change <= 25; change++) status(change / 10, change % 2 === 1 ? "passing" : "critical");

@@ -99,10 +99,10 @@ export class Timeline {
 		return this.#leader;
 	}
 
-	/** Records the new leader as a change of the current write. */
+	/** Records the new leader as a change of the current write. The same leader counts again if the write has a note. */
 	leaderChanged(node: string): void {
-		if (node === this.#leader) return;
-		const previousLeader = this.#leader === "" ? {} : { before: this.#leader };
+		if (node === this.#leader && this.#origin?.note === undefined) return;
+		const previousLeader = this.#leader === "" || this.#leader === node ? {} : { before: this.#leader };
 		this.add({ kind: "leader", node, ...previousLeader, after: node });
 		this.#leader = node;
 	}

@@ -62,3 +62,16 @@ export interface Timeline {
 	/** Set if there may be older entries. Pass it as the `after` parameter to read them. */
 	readonly Next?: string;
 }
+
+const leaderlessPrefix = "nothing was recorded since ";
+
+/** Returns the note of a `leader` entry that ends a long time without a leader, in which nothing was recorded. */
+export function leaderlessNote(sinceMs: number): string {
+	return leaderlessPrefix + new Date(sinceMs).toISOString();
+}
+
+/** Returns the earliest start of the time without a leader that an entry ends, or undefined for any other entry. */
+export function leaderlessSinceMs({ Kind, Note = "" }: Pick<TimelineEntry, "Kind" | "Note">): number | undefined {
+	const sinceMs = Date.parse(Note.slice(leaderlessPrefix.length));
+	return Kind === "leader" && Note.startsWith(leaderlessPrefix) && !Number.isNaN(sinceMs) ? sinceMs : undefined;
+}

@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { temporaryDir } from "../agent/support.ts";
@@ -153,5 +154,21 @@ it("marks the figures as old when the cluster has lost its quorum", async () => 
 	expect(await page.getByRole("main").innerText()).not.toMatch(/None down|No problems/);
 	await expectAccessible(page);
 	await savePicture(page, "no quorum");
+	await ui.leave("Failed to load resource");
+}, 120_000);
+
+it("does not show the time without a leader as healthy afterwards", async () => {
+	// Shorter periods count as ordinary elections.
+	await sleep(12_000);
+	first.start();
+	third.start();
+	await threeVoters();
+
+	const page = await ui.open("dc1/services/web");
+	await row(page, /web-s2.*Unknown from.*nothing was recorded.*Healthy from/).waitFor();
+	await ui.open("dc1/changes");
+	await row(page, /Became the leader after an outage; nothing was recorded since \d/)
+		.first()
+		.waitFor();
 	await ui.leave("Failed to load resource");
 }, 120_000);

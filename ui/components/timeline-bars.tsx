@@ -9,7 +9,7 @@ import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
 import { withShortDefaultReason } from "../cause.ts";
 import { withEjection } from "../ejections.ts";
 import { type State, stateOfCheck } from "../health.ts";
-import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
+import { buildCells, buildSpans, findLeaderlessSpans, overlay, type Range, type Span } from "../spans.ts";
 import { capitalize } from "../words.ts";
 import { type Check, worstReason } from "./checks.tsx";
 import { Segments } from "./choices.tsx";
@@ -35,6 +35,7 @@ interface History {
 	readonly entries: readonly TimelineEntry[];
 	/** The checks at the time of the read. A later state has no entry yet, and would seem to have always applied. */
 	readonly checks: ReadonlyMap<string, Checks>;
+	readonly leaderless: readonly Span[];
 	readonly readAtMs: number;
 	/** The start of the period that the entries cover. Earlier states are unknown. */
 	readonly knownFromMs: number;
@@ -67,10 +68,12 @@ export function useTimelineHistory(kind: "service" | "node", name: string, subje
 
 	useEffect(() => {
 		const controller = new AbortController();
-		const query = { [kind]: name, kind: "check,service,node", since: `${minutes}m`, limit: String(changesMax) };
-		readTimeline(query, controller.signal).then(
-			({ value }) => {
-				readHistory.value = toHistory(value, subjects, minutes);
+		const read = (query: Readonly<Record<string, string>>) =>
+			readTimeline({ ...query, since: `${minutes}m`, limit: String(changesMax) }, controller.signal);
+		Promise.all([read({ [kind]: name, kind: "check,service,node" }), read({ kind: "leader" })]).then(
+			([own, leaders]) => {
+				const leaderless = findLeaderlessSpans(leaders.value.Entries);
+				readHistory.value = { ...toHistory(own.value, subjects, minutes), leaderless };
 			},
 			// The page already reports that the agent is unreachable. Without changes, no bars are drawn.
 			() => {},
@@ -98,7 +101,7 @@ function toHistory(
 	{ HistorySince: since, Next: next, Entries: entries }: Timeline,
 	subjects: readonly Subject[],
 	minutes: number,
-): History {
+): Omit<History, "leaderless"> {
 	const readAtMs = Date.now();
 	// If the response was truncated, it covers only the time since its oldest entry. Otherwise, it covers everything
 	// since the agent began to record changes.
@@ -123,7 +126,8 @@ function spansForChecks(checks: Checks, entries: readonly TimelineEntry[]): read
 	const history = loadedHistory.value;
 	if (history === undefined) return [];
 	const { fromMs, toMs } = timeRange(history);
-	return buildSpans(checks, entries, { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
+	const spans = buildSpans(checks, entries, { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
+	return history.leaderless.reduce(overlay, spans);
 }
 
 export function spansOfInstance(service: string, node: string, id: string): readonly Span[] {

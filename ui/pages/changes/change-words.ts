@@ -1,4 +1,5 @@
 import { isMaintenanceCheck, type TimelineEntry } from "../../../protocol/api/index.ts";
+import { leaderlessSinceMs } from "../../../protocol/api/timeline.ts";
 import { lostServers } from "../../api/situation.ts";
 import { checkName } from "../../components/checks.tsx";
 import { formatTime } from "../../components/time.tsx";
@@ -49,8 +50,12 @@ export function describeChange(group: Group): string {
 			return isRemoved ? "Released" : "Acquired";
 		case "session":
 			return isRemoved ? `Session ${before} ended` : `Session ${after} began`;
-		case "leader":
+		case "leader": {
+			const sinceMs = leaderlessSinceMs(entry);
+			if (sinceMs !== undefined)
+				return `Became the leader after an outage; nothing was recorded since ${formatTime(sinceMs)}`;
 			return isNew ? "Became the leader" : `Became the leader after ${before}`;
+		}
 		case "check": {
 			if (isMaintenanceCheck(check)) return isRemoved ? "Maintenance ended" : "Maintenance started";
 			const title = `Check “${checkName({ CheckID: check, Name: name })}”`;
@@ -73,6 +78,8 @@ export function describeChange(group: Group): string {
 
 /** Returns who made a change, and their note. */
 export function describeAuthor({ Kind, Author, Note, After }: TimelineEntry): string {
+	if (Kind === "leader") return "";
+
 	// An agent deregisters a service with the token that registered it, whoever has asked for that.
 	const isKnown = Kind !== "check" && (Kind !== "service" || After !== undefined);
 	const by = Kind === "service" ? "with the token of" : "by";
