@@ -13,10 +13,10 @@ const container = (name: string, route: string): ContainerService => ({
 const shop = container("Shop-1", "shop.test");
 const running = (name: string, address = "10.0.0.2") => ({ name, project: "", services: [], addresses: [address] });
 
-const streams = ["route_1/a CON", "route_1/a TAR", "route_1/a EST", "route_1/b CON", "link_tcp/a TAR"];
-const servers = ["route_1 1 a 10.0.0.2", "route_1 2 b 10.0.0.3", "link_tcp 1 a 10.0.0.2"];
+const usualStreams = ["route_1/a CON", "route_1/a TAR", "route_1/a EST", "route_1/b CON", "link_tcp/a TAR"];
+const servers = ["route_1 1 a 10.0.0.2", "route_1 2 b 10.0.0.3", "link_tcp 1 a 10.0.0.2", "by_name 1 a 10.0.0.2"];
 
-function start(failures = 0, isCluster = false) {
+function start(failures = 0, isCluster = false, streams = usualStreams) {
 	const clock = new FakeClock();
 	const ended = { current: [] as unknown[], previous: [] as unknown[] };
 	const worker = (list: unknown[]) => async (command: string) => {
@@ -42,7 +42,7 @@ function start(failures = 0, isCluster = false) {
 }
 
 const all = {
-	current: ["route_1/a CON", "link_tcp/a TAR"],
+	current: ["link_tcp/a TAR"],
 	previous: ["route_1/a CON", "route_1/a TAR", "link_tcp/a TAR"],
 };
 
@@ -89,8 +89,28 @@ test.each([
 	fence.containerAttaching(name);
 	await clock.advanceAsync(0);
 	const attempts = ends ? ["route_1/a CON"] : [];
-	expect(ended).toEqual({ current: attempts, previous: attempts });
+	expect(ended).toEqual({ current: [], previous: attempts });
 });
+
+test.each([
+	["a route on a single machine", false, "route_1/a CON", false],
+	["a route in a cluster", true, "route_1/a CON", true],
+	["a service that is served by its name", false, "by_name/a CON", true],
+])(
+	"an attempt of %s (cluster: %s, %s) ends before another container starts: %s",
+	async (_, isCluster, stream, ends) => {
+		for (const isAddressKnown of [false, true]) {
+			const { clock, fence, ended } = start(0, isCluster, [stream]);
+			fence.containersChanged({ services: [{ ...shop, status: "maintenance" }] });
+			fence.containersChanged({ services: [] });
+
+			if (isAddressKnown) fence.containersChanged({ services: [], callers: [running("stranger")] });
+			else fence.containerAttaching("stranger");
+			await clock.advanceAsync(0);
+			expect(ended).toEqual({ current: ends ? [stream] : [], previous: [stream] });
+		}
+	},
+);
 
 test.each([
 	["crashes in a cluster", "passing", true, ["route_1/a CON"]],
@@ -161,5 +181,5 @@ test("logs how many requests it has ended in the current and in the previous wor
 	const { clock, fence, log } = start();
 	fence.containersChanged({ services: [], callers: [running("stranger")] });
 	await clock.advanceAsync(0);
-	expect(log.mock.calls.map(([line]) => /ended (\S+)/.exec(String(line))?.[1]).sort()).toEqual(["2", "3"]);
+	expect(log.mock.calls.map(([line]) => /ended (\S+)/.exec(String(line))?.[1]).sort()).toEqual(["1", "3"]);
 });

@@ -12,6 +12,8 @@ import {
 import { readServerRows } from "./server-rows.ts";
 
 type SendCommand = (command: string) => Promise<string>;
+/** Decides about a connecting request, which is either in an attempt or between two of them. */
+type Ends = (backend: string, isAttempting: boolean) => boolean;
 type WhenDisabled = (endpoints: ReadonlySet<string>) => Promise<void>;
 
 /** No request retries a server for longer than this after its container has gone, because the hold time is limited. */
@@ -24,6 +26,8 @@ const retryDelay = { firstMs: 50, maxMs: 1_000 };
  * chain.
  */
 const chainMax = 100;
+/** The backends of services by name, which connect for two seconds, end in `_backend` instead. */
+const routeBackend = /^route_\d+(_[ao][0-9a-f]+)*$/;
 const attemptsMax = 8;
 const timeoutMs = 2_000;
 
@@ -43,8 +47,9 @@ export interface ReusedAddressesDependencies {
  * next container. Disabling the server does not stop them, because the kernel keeps repeating the SYN.
  *
  * HAProxy does not retry a request that was shut down, so this happens immediately only after a crash in a cluster.
- * Otherwise, such attempts are rare or time out before their second SYN, and end only if another container starts.
- * Requests that have reached a container are never affected.
+ * Otherwise, such attempts end only if another container starts. Those of a single machine's routes are left to time
+ * out, which they do before their second SYN, and are then retried. Requests that have reached a container are never
+ * affected.
  */
 export class ReusedAddresses {
 	readonly #dependencies: ReusedAddressesDependencies;
@@ -107,17 +112,20 @@ export class ReusedAddresses {
 
 	/** Ends the attempts that are in progress. With `all`, it also ends the requests that would try the server again. */
 	#endRequests(endpoints: ReadonlySet<string>, scope: "attempts" | "all"): void {
-		const { sendCommand, previousWorkers } = this.#dependencies;
+		const { sendCommand, previousWorkers, isCluster } = this.#dependencies;
 		const sendToCurrent = (command: string) => sendCommand(command, timeoutMs);
 		// Between two attempts, a route's request chooses a server again, and the fence has disabled this one. That does
 		// not help in a previous worker, or for a request from the mTLS link, which names its server.
-		const keepsServerInCurrent = (backend: string) => scope === "all" && backend.startsWith("link_");
-		const keepsServerInPrevious = () => scope === "all";
+		const endsInCurrent: Ends = (backend, isAttempting) => {
+			if (backend.startsWith("link_")) return isAttempting || scope === "all";
+			return isAttempting && (isCluster || !routeBackend.test(backend));
+		};
+		const endsInPrevious: Ends = (_backend, isAttempting) => isAttempting || scope === "all";
 
-		const endInCurrent = () => endConnecting(sendToCurrent, endpoints, keepsServerInCurrent, chainMax);
+		const endInCurrent = () => endConnecting(sendToCurrent, endpoints, endsInCurrent, chainMax);
 		const endInPrevious = async () => {
 			const workers = await previousWorkers(timeoutMs);
-			const counts = await Promise.all(workers.map((send) => endConnecting(send, endpoints, keepsServerInPrevious, 1)));
+			const counts = await Promise.all(workers.map((send) => endConnecting(send, endpoints, endsInPrevious, 1)));
 			return counts.reduce((sum, count) => sum + count, 0);
 		};
 
@@ -161,7 +169,7 @@ function hasSameRoutes(one: ContainerService, other: ContainerService): boolean 
 async function endConnecting(
 	send: SendCommand,
 	endpoints: ReadonlySet<string>,
-	keepsServer: (backend: string) => boolean,
+	ends: Ends,
 	commandsPerLine: number,
 ): Promise<number> {
 	const { rows } = await readServerRows(send);
@@ -170,7 +178,7 @@ async function endConnecting(
 
 	const streams = (await readSessions(send))
 		.filter((stream) => stream.isConnecting && servers.has(`${stream.backend}/${stream.server}`))
-		.filter(({ serverState, backend }) => serverState === "CON" || keepsServer(backend));
+		.filter(({ serverState, backend }) => ends(backend, serverState === "CON"));
 
 	const commands = streams.map(({ pointer }) => `shutdown session ${pointer}`);
 	while (commands.length > 0) await send(commands.splice(0, commandsPerLine).join("; "));
