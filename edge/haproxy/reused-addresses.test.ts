@@ -16,13 +16,13 @@ const running = (name: string, address = "10.0.0.2") => ({ name, project: "", se
 const usualStreams = ["route_1/a CON", "route_1/a TAR", "route_1/a EST", "route_1/b CON", "link_tcp/a TAR"];
 const servers = ["route_1 1 a 10.0.0.2", "route_1 2 b 10.0.0.3", "link_tcp 1 a 10.0.0.2", "by_name 1 a 10.0.0.2"];
 
-function start(failures = 0, isCluster = false, streams = usualStreams) {
+function start(failures = 0, isCluster = false, streams = usualStreams, adminState = 0) {
 	const clock = new FakeClock();
 	const ended = { current: [] as unknown[], previous: [] as unknown[] };
 	const worker = (list: unknown[]) => async (command: string) => {
 		if (failures-- > 0) throw new DiscoError("HAPROXY_TIMEOUT", "silent");
 		if (command === "show servers state")
-			return `1\n${servers.map((row) => `1 ${row} ${"0 ".repeat(13)}80\n`).join("")}`;
+			return `1\n${servers.map((row) => `1 ${row} 0 ${adminState} ${"0 ".repeat(11)}80\n`).join("")}`;
 		for (const [pointer] of command.matchAll(/0x\d/g)) list.push(streams[Number(pointer)]);
 		if (command !== "show sess all") return "\n";
 
@@ -111,6 +111,16 @@ test.each([
 		}
 	},
 );
+
+test.each([
+	[false, []],
+	[true, ["route_1/a CON", "route_1/a TAR"]],
+])("if a previous worker has disabled the server (cluster: %s), it ends %j", async (isCluster, expected) => {
+	const { clock, fence, ended } = start(0, isCluster, ["route_1/a CON", "route_1/a TAR"], 1);
+	fence.containersChanged({ services: [], callers: [running("stranger")] });
+	await clock.advanceAsync(0);
+	expect(ended.previous).toEqual(expected);
+});
 
 test.each([
 	["crashes in a cluster", "passing", true, ["route_1/a CON"]],

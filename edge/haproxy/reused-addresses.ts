@@ -12,8 +12,12 @@ import {
 import { readServerRows } from "./server-rows.ts";
 
 type SendCommand = (command: string) => Promise<string>;
-/** Decides about a connecting request, which is either in an attempt or between two of them. */
-type Ends = (backend: string, isAttempting: boolean) => boolean;
+/** Decides about a connecting request, from whether it is in an attempt, and whether its server is disabled. */
+type Ends = (request: {
+	readonly backend: string;
+	readonly isAttempting: boolean;
+	readonly isDisabled: boolean;
+}) => boolean;
 type WhenDisabled = (endpoints: ReadonlySet<string>) => Promise<void>;
 
 /** No request retries a server for longer than this after its container has gone, because the hold time is limited. */
@@ -115,12 +119,12 @@ export class ReusedAddresses {
 		const { sendCommand, previousWorkers, isCluster } = this.#dependencies;
 		const sendToCurrent = (command: string) => sendCommand(command, timeoutMs);
 		// Between two attempts, a route's request chooses a server again, and the fence has disabled this one. That does
-		// not help in a previous worker, or for a request from the mTLS link, which names its server.
-		const endsInCurrent: Ends = (backend, isAttempting) => {
-			if (backend.startsWith("link_")) return isAttempting || scope === "all";
-			return isAttempting && (isCluster || !routeBackend.test(backend));
-		};
-		const endsInPrevious: Ends = (_backend, isAttempting) => isAttempting || scope === "all";
+		// not help in a worker that was replaced before, or for a request from the mTLS link, which names its server.
+		const timesOutFirst = (backend: string) => !isCluster && routeBackend.test(backend);
+		const endsInCurrent: Ends = ({ backend, isAttempting }) =>
+			isAttempting ? !timesOutFirst(backend) : scope === "all" && backend.startsWith("link_");
+		const endsInPrevious: Ends = ({ backend, isAttempting, isDisabled }) =>
+			(isAttempting || scope === "all") && !(isDisabled && timesOutFirst(backend));
 
 		const endInCurrent = () => endConnecting(sendToCurrent, endpoints, endsInCurrent, chainMax);
 		const endInPrevious = async () => {
@@ -173,12 +177,15 @@ async function endConnecting(
 	commandsPerLine: number,
 ): Promise<number> {
 	const { rows } = await readServerRows(send);
-	const servers = new Set(rows.flatMap((row) => (endpoints.has(row.endpoint) ? `${row.backend}/${row.server}` : [])));
+	const servers = new Map(
+		rows.filter(({ endpoint }) => endpoints.has(endpoint)).map((row) => [`${row.backend}/${row.server}`, row]),
+	);
 	if (servers.size === 0) return 0;
 
-	const streams = (await readSessions(send))
-		.filter((stream) => stream.isConnecting && servers.has(`${stream.backend}/${stream.server}`))
-		.filter(({ serverState, backend }) => ends(backend, serverState === "CON"));
+	const streams = (await readSessions(send)).filter(({ isConnecting, backend, server, serverState }) => {
+		const row = servers.get(`${backend}/${server}`);
+		return isConnecting && row && ends({ backend, isAttempting: serverState === "CON", isDisabled: row.isDisabled });
+	});
 
 	const commands = streams.map(({ pointer }) => `shutdown session ${pointer}`);
 	while (commands.length > 0) await send(commands.splice(0, commandsPerLine).join("; "));
