@@ -37,12 +37,6 @@ export function plainBackendName(number: number): string {
 	return `route_${number}`;
 }
 
-/** Returns the number in the name of a route's backend; undefined for other backends. */
-export function backendNumber(backend: string): number | undefined {
-	const digits = /^route_(\d+)(?:_[ao][0-9a-f]+)*$/.exec(backend)?.[1];
-	return digits === undefined ? undefined : Number(digits);
-}
-
 /**
  * Builds a route's backend. Each claim is one instance's request to serve the route. An instance is included only if it
  * uses the route's protocol, and the route has all the protection that the instance's labels require.

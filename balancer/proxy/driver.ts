@@ -1,6 +1,7 @@
 import { pause } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { HaproxyMaster, isNotListening } from "../../lib/haproxy/index.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { logEvents } from "../../protocol/tools/log-events.ts";
 import {
 	backendCountersCommand,
@@ -13,7 +14,6 @@ import {
 } from "../../template/haproxy/index.ts";
 import type { RoutesConfig } from "../settings/index.ts";
 import { BackendGoals } from "./backend-goals.ts";
-import { backendNumber } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { CertificateSync } from "./certificate-sync.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
@@ -77,6 +77,8 @@ export class RouteDriver {
 	#served: Snapshot | undefined;
 	/** Whether the map and the certificates of the running process have been read. If not, the next pass reads them. */
 	#isProcessStateKnown = false;
+	/** Makes the next pass read them again, even if the present one is reading them. */
+	#isRereadDue = false;
 	/** The backends that have lost an address, and may still be retrying requests for it. */
 	readonly #narrowed = new Set<string>();
 	readonly #changes = new AddressChanges();
@@ -205,7 +207,8 @@ export class RouteDriver {
 			await this.rendered();
 			this.#certificates.beforeReload();
 			await this.announceSuccessor();
-			await new HaproxyMaster(haproxy, files.paths.master).reload(this.#closing.signal).catch((error: unknown) => {
+			const master = new HaproxyMaster(haproxy, files.paths.master);
+			await master.reload(this.#closing.signal).catch((error: unknown) => {
 				this.#certificates.reloadFailed();
 				this.#isProcessStateKnown = false;
 				throw error;
@@ -214,10 +217,27 @@ export class RouteDriver {
 			this.#reloadCount++;
 			log.info(logEvents.haproxyReloaded);
 			this.#target.notifyReloaded();
+			void this.#rereadAfterOverlap(master);
 		} finally {
 			reload.isRunning = false;
 			this.#target.wake();
 		}
+	}
+
+	/**
+	 * Reads HAProxy's state again once only the new worker replies. Before that, a reply may describe the old worker, and
+	 * a command may change only that one. The first pass does not wait for this, because it removes outdated servers.
+	 */
+	async #rereadAfterOverlap(master: HaproxyMaster): Promise<void> {
+		const { signal } = this.#closing;
+		try {
+			await master.oldWorkersStopping(signal);
+		} catch (error) {
+			if (!signal.aborted) this.#dependencies.log.debug(`HAProxy's old workers: ${errorMessage(error)}`);
+		}
+
+		this.#isRereadDue = true;
+		this.#target.recheckBackends();
 	}
 
 	/**
@@ -252,6 +272,8 @@ export class RouteDriver {
 	async #closeAddresses(): Promise<void> {
 		const isReloadOver = this.#reload?.isRunning === false && !this.#target.isCheckDue;
 		if (isReloadOver) this.#reload = undefined;
+		if (this.#isRereadDue) this.#isProcessStateKnown = false;
+		this.#isRereadDue = false;
 		if (!this.#isProcessStateKnown) await this.#readProcessState();
 
 		const snapshot = this.#desired;

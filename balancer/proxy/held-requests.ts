@@ -1,7 +1,8 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { type Counters, countersCommand, parseCounters, takesRequests } from "../../template/haproxy/index.ts";
 import { holdSecondsDefault, holdSecondsMax } from "../options/hold.ts";
-import { accessChecksum, backendNumber } from "./backends.ts";
+import { accessChecksum } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 100;

@@ -1,11 +1,12 @@
 import { memoizeByObject } from "../../lib/collections/memoize.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import type { RouteAddress } from "../../protocol/routes/index.ts";
 import { ownTokenPrefixes } from "../certificates/index.ts";
 import { addCallerEntries } from "../inside/entries.ts";
 import { isProtected } from "../options/list.ts";
 import { routeMapKey } from "../routes/table.ts";
 import type { Route } from "../routes/types.ts";
-import { backendNumber, previousBackend } from "./backends.ts";
+import { previousBackend } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** The state of the HAProxy process that will receive the entries. */

@@ -1,5 +1,5 @@
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import type { Route } from "../routes/types.ts";
-import { backendNumber } from "./backends.ts";
 
 type Entries = Pick<ReadonlyMap<string, string>, "get">;
 

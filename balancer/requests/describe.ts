@@ -1,6 +1,7 @@
 import type { BalancerLog } from "../../protocol/api/index.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { routeAddressText } from "../../protocol/routes/index.ts";
-import { backendNumber, serverSuffix } from "../proxy/backends.ts";
+import { serverSuffix } from "../proxy/backends.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { shortInstanceName } from "../routes/instance.ts";
 import { lookupPath, matchRoute } from "../routes/match.ts";

@@ -1,10 +1,11 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { InstanceProbe, InstanceTraffic, RouteTrafficDetail, TrafficQuestion } from "../../protocol/api/index.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { routeAddressText } from "../../protocol/routes/index.ts";
 import { noCounts } from "../../protocol/traffic/index.ts";
 import type { Counters, Server } from "../../template/haproxy/index.ts";
-import { backendNumber, serverSuffix } from "../proxy/backends.ts";
+import { serverSuffix } from "../proxy/backends.ts";
 import { serverNameSuffix } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import type { Claim } from "../routes/labels.ts";

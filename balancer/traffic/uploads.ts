@@ -1,5 +1,5 @@
 import { HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
-import { backendNumber } from "../proxy/backends.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { instanceSuffix } from "./route-meter.ts";
 import type { RouteWatch } from "./route-watch.ts";
 

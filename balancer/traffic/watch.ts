@@ -5,6 +5,7 @@ import { type Activity, type Clock, pause, untilNextTickMs } from "../../lib/env
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { RouteTraffic } from "../../protocol/api/index.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { routeAddressText } from "../../protocol/routes/index.ts";
 import {
 	backendCountersCommand,
@@ -13,7 +14,6 @@ import {
 	frontendCountersCommand,
 	parseCounters,
 } from "../../template/haproxy/index.ts";
-import { backendNumber } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type Ejected, serverNameSuffix } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";

@@ -9,6 +9,7 @@ import {
 	containerKey,
 	type LocalContainers,
 } from "../../protocol/catalog/container-instances.ts";
+import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { readServerRows } from "./server-rows.ts";
 
 type SendCommand = (command: string) => Promise<string>;
@@ -30,8 +31,6 @@ const retryDelay = { firstMs: 50, maxMs: 1_000 };
  * chain.
  */
 const chainMax = 100;
-/** The backends of services by name, which connect for two seconds, end in `_backend` instead. */
-const routeBackend = /^route_\d+(_[ao][0-9a-f]+)*$/;
 const attemptsMax = 8;
 const timeoutMs = 2_000;
 
@@ -120,7 +119,7 @@ export class ReusedAddresses {
 		const sendToCurrent = (command: string) => sendCommand(command, timeoutMs);
 		// Between two attempts, a route's request chooses a server again, and the fence has disabled this one. That does
 		// not help in a worker that was replaced before, or for a request from the mTLS link, which names its server.
-		const timesOutFirst = (backend: string) => !isCluster && routeBackend.test(backend);
+		const timesOutFirst = (backend: string) => !isCluster && backendNumber(backend) !== undefined;
 		const endsInCurrent: Ends = ({ backend, isAttempting }) =>
 			isAttempting ? !timesOutFirst(backend) : scope === "all" && backend.startsWith("link_");
 		const endsInPrevious: Ends = ({ backend, isAttempting, isDisabled }) =>

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { detectFeatures, type Features } from "./features.ts";
@@ -30,6 +31,7 @@ export class RunningProcess {
 	#info: ProcessInfo | undefined;
 	#startedAtMs = 0;
 	#connections = 0;
+	#isDoubted = false;
 	#features: Features = { addsServers: false, experimental: false };
 	#backends: ReadonlySet<string> = new Set();
 	#unmanagedServers: ReadonlyMap<string, ReadonlySet<string>> = new Map();
@@ -57,12 +59,19 @@ export class RunningProcess {
 		return this.#backends.has(name);
 	}
 
+	/** Makes the next `detectNewProcess` treat the process as new unless it has the known backends. */
+	doubtBackends(): void {
+		this.#isDoubted = true;
+	}
+
 	/**
 	 * Checks which process replies on the socket. If it is a new process, returns its servers; otherwise returns
 	 * undefined. Error: `HAPROXY_STOPPING`.
 	 */
 	async detectNewProcess(): Promise<ServersByBackend | undefined> {
 		const { ask, clock, others } = this.#options;
+		if (this.#isDoubted) await this.#verifyBackends();
+
 		const reply = await ask("show info");
 		const info = parseInfo(reply);
 		if (info.stopping) {
@@ -91,6 +100,12 @@ export class RunningProcess {
 		this.#features = detectFeatures(info.version);
 		this.#backends = new Set(backends);
 		return servers;
+	}
+
+	async #verifyBackends(): Promise<void> {
+		const backends = parseBackends(await this.#options.ask("show backend"));
+		this.#isDoubted = false;
+		if (!isDeepStrictEqual(new Set(backends), this.#backends)) this.#startedAtMs = Number.NEGATIVE_INFINITY;
 	}
 
 	/** Returns the servers of one backend or of all backends, excluding the servers that we do not manage. */

@@ -102,6 +102,25 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		await target.close();
 	});
 
+	it("corrects a list of backends that came from the old worker during a reload", async () => {
+		const { clock, model, want, pass, target, told } = startTestTarget();
+		letUptimeGrow(model, clock);
+		await pass(2_000);
+		told.length = 0;
+		await want([a], true, "admin");
+		model.backends.set("admin", []);
+		await pass(5_000);
+		expect(target.status().missingItems).toEqual(["admin"]);
+
+		for (let check = 0; check < 2; check++) {
+			target.recheckBackends();
+			await pass(100);
+		}
+		expect([target.status().missingItems, model.backends.get("admin")?.length]).toEqual([[], 1]);
+		expect(told.filter((each) => each.startsWith("process"))).toHaveLength(1);
+		await target.close();
+	});
+
 	it("keeps a stopped server while a request that waits for its retry may point to it", async () => {
 		const { clock, model, want, servers, pass, target } = startTestTarget();
 		letUptimeGrow(model, clock);

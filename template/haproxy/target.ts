@@ -89,6 +89,8 @@ export interface Target {
 	 * replies.
 	 */
 	notifyReloaded(): void;
+	/** Reads the backends again, and treats the process as new if they differ. Compares all servers, too. */
+	recheckBackends(): void;
 	/**
 	 * Whether `notifyReloaded` has been called and the process has not been checked since. If so, the current pass may be
 	 * working with outdated information about the previous process.
@@ -390,6 +392,13 @@ class PolledTarget implements Target {
 
 	get isCheckDue(): boolean {
 		return this.#isCheckDue;
+	}
+
+	recheckBackends(): void {
+		this.#process.doubtBackends();
+		this.#isAllDirty = true;
+		this.#nextPollAtMs = Number.NEGATIVE_INFINITY;
+		this.wake();
 	}
 
 	notifyReloaded(): void {
