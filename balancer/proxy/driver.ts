@@ -26,6 +26,11 @@ import type { Snapshot } from "./snapshot.ts";
 const pollMs = 1_000;
 const idlePollMs = 6_000;
 const refusalPollMs = 50;
+/**
+ * How long a busy worker may need to notice that it was replaced. It cannot be asked, because the master logs an alert
+ * for a command to a worker that is just exiting.
+ */
+const overlapMs = 2_000;
 const timeoutMs = 10_000;
 /** HAProxy counts as unresponsive once passes have been failing for this long. A reload explains shorter gaps. */
 const unresponsiveAfterMs = 2_000;
@@ -207,8 +212,7 @@ export class RouteDriver {
 			await this.rendered();
 			this.#certificates.beforeReload();
 			await this.announceSuccessor();
-			const master = new HaproxyMaster(haproxy, files.paths.master);
-			await master.reload(this.#closing.signal).catch((error: unknown) => {
+			await new HaproxyMaster(haproxy, files.paths.master).reload(this.#closing.signal).catch((error: unknown) => {
 				this.#certificates.reloadFailed();
 				this.#isProcessStateKnown = false;
 				throw error;
@@ -217,7 +221,7 @@ export class RouteDriver {
 			this.#reloadCount++;
 			log.info(logEvents.haproxyReloaded);
 			this.#target.notifyReloaded();
-			void this.#rereadAfterOverlap(master);
+			void this.#rereadAfterOverlap();
 		} finally {
 			reload.isRunning = false;
 			this.#target.wake();
@@ -228,14 +232,8 @@ export class RouteDriver {
 	 * Reads HAProxy's state again once only the new worker replies. Before that, a reply may describe the old worker, and
 	 * a command may change only that one. The first pass does not wait for this, because it removes outdated servers.
 	 */
-	async #rereadAfterOverlap(master: HaproxyMaster): Promise<void> {
-		const { signal } = this.#closing;
-		try {
-			await master.oldWorkersStopping(signal);
-		} catch (error) {
-			if (!signal.aborted) this.#dependencies.log.debug(`HAProxy's old workers: ${errorMessage(error)}`);
-		}
-
+	async #rereadAfterOverlap(): Promise<void> {
+		await pause(overlapMs, this.#dependencies.clock, this.#closing.signal);
 		this.#isRereadDue = true;
 		this.#target.recheckBackends();
 	}

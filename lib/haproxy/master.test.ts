@@ -74,16 +74,3 @@ it.each([
 ])("reads the status in %j", (reply, reloads, load) => {
 	expect(parseMasterStatus(reply)).toMatchObject({ reloads, load });
 });
-
-it.each([
-	["notices the reload late", ["Stopping: 0\n\n", "Stopping: 0\n\n", "Stopping: 1\n\n"], 3],
-	["has exited", ["Can't find the target PID matching the prefix '@!9'\n\n"], 1],
-	["never notices it", Array.from({ length: 100 }, () => "Stopping: 0\n\n"), 3],
-])("waits for a limited time for an old worker that %s", async (_, replies, expected) => {
-	let count = 0;
-	const old = `${processes(1)}${worker}# old workers\n9 worker 1 0d00h00m09s\n\n`;
-	const reply = (request: string) => (request.startsWith("@!9 show info") ? (replies[count++] ?? "") : old);
-
-	await withMaster(reply, (master) => master.oldWorkersStopping(signal));
-	expect(count).toBe(expected);
-});

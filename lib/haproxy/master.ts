@@ -11,8 +11,6 @@ const reloadMs = 60_000;
  * busy.
  */
 const replyMs = 5_000;
-/** How long a busy worker may need to notice that it was replaced. */
-const overlapMs = 2_000;
 const pollDelay = { firstMs: 10, maxMs: 40 };
 /** The pause before a reload is requested again, if the master did not receive the request or declined it. */
 const resendMs = 250;
@@ -151,23 +149,6 @@ export class HaproxyMaster {
 		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
 		const [, old = ""] = processes.split("# old workers");
 		return this.#createWorkerSenders(old, timeoutMs);
-	}
-
-	/**
-	 * Waits until the workers from before a reload have noticed it, for at most `overlapMs`. Until then they share the
-	 * Runtime API's socket with the new worker, and may accept a command that is meant for that one. Fails with the
-	 * errors of `HaproxyClient`.
-	 */
-	async oldWorkersStopping(signal: AbortSignal): Promise<void> {
-		const { clock } = this.#client;
-		const endMs = clock.monotonicMs() + overlapMs;
-		const backoff = new Backoff(pollDelay);
-
-		for (const send of await this.oldWorkers(overlapMs)) {
-			// A worker that has exited does not reply, and accepts nothing either.
-			const isAccepting = async () => /^Stopping: 0/m.test((await send("show info").catch(ignoreNoReply)) ?? "");
-			while (!signal.aborted && clock.monotonicMs() < endMs && (await isAccepting())) await backoff.wait(clock, signal);
-		}
 	}
 
 	/** Works like `oldWorkers`, but includes the current worker. */
