@@ -35,8 +35,8 @@ export function timelineEndpoints(server: Server, deps: TimelineDependencies): T
 }
 
 /**
- * Records in the log that this server has become the leader, and since when nobody could record anything. Nothing is
- * recorded in a single-server cluster.
+ * Records in the log that this server has become the leader. After a long time without a leader, the entry also says
+ * when that time began. A single-server cluster records nothing.
  */
 async function recordLeader(
 	{ write, store }: Server,
