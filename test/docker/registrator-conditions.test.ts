@@ -95,27 +95,29 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		expect(await maintenance()).toBeUndefined();
 	});
 
-	it.runIf(agent.name === "disco")("a drain that a user has started is not ended", async () => {
-		const api = `http://${agent.address}:8500/v1/agent/service`;
-		const idOf = (name: string) => `${hostname()}:${name}:80`;
-		for (const name of ["rt-one", "rt-two", "rt-three"]) await run(name, "--expose", "80");
-		await waitForServiceCount(agent.address, 3);
+	// Consul has no endpoint for a drain.
+	if (agent.name === "disco")
+		it("a drain that a user has started is not ended", async () => {
+			const api = `http://${agent.address}:8500/v1/agent/service`;
+			const idOf = (name: string) => `${hostname()}:${name}:80`;
+			for (const name of ["rt-one", "rt-two", "rt-three"]) await run(name, "--expose", "80");
+			await waitForServiceCount(agent.address, 3);
 
-		const maintain = (name: string, reason: string) =>
-			curl("-X", "PUT", `${api}/maintenance/${idOf(name)}?${new URLSearchParams({ enable: "true", reason })}`);
-		await registrator.stop("SIGKILL");
-		await curl("-X", "PUT", `${api}/drain/${id}?for=1s`);
-		await maintain("rt-two", "draining until the disk is replaced");
-		await maintain("rt-three", "draining until 2020-01-01T00:00:00.000Z");
+			const maintain = (name: string, reason: string) =>
+				curl("-X", "PUT", `${api}/maintenance/${idOf(name)}?${new URLSearchParams({ enable: "true", reason })}`);
+			await registrator.stop("SIGKILL");
+			await curl("-X", "PUT", `${api}/drain/${id}?for=1s`);
+			await maintain("rt-two", "draining until the disk is replaced");
+			await maintain("rt-three", "draining until 2020-01-01T00:00:00.000Z");
 
-		// The next registrator ends the third drain, which looks like its predecessor's.
-		registrator = startRegistrator();
-		await eventually("the end of one drain", async () => (await passing()) > 0);
-		await run("rt-four", "--expose", "80");
-		await waitForServiceCount(agent.address, 4);
-		const drained = Object.keys(await checks()).filter((each) => each.startsWith("_service_maintenance:"));
-		expect(drained.sort()).toEqual(["rt-one", "rt-two"].map((name) => `_service_maintenance:${idOf(name)}`));
-	});
+			// The next registrator ends the third drain, which looks like its predecessor's.
+			registrator = startRegistrator();
+			await eventually("the end of one drain", async () => (await passing()) > 0);
+			await run("rt-four", "--expose", "80");
+			await waitForServiceCount(agent.address, 4);
+			const drained = Object.keys(await checks()).filter((each) => each.startsWith("_service_maintenance:"));
+			expect(drained.sort()).toEqual(["rt-one", "rt-two"].map((name) => `_service_maintenance:${idOf(name)}`));
+		});
 
 	it("the service has a check that follows the HEALTHCHECK", async () => {
 		const healthCheck = ["--health-cmd", "cat /tmp/state", "--health-interval", "500ms", "--health-retries", "1"];

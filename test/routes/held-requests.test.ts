@@ -93,27 +93,28 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 	// HAProxy 2.6 does not notice that these visitors have left, and logs no failure.
 	const isNewest = program === haproxyPrograms().at(-1);
 
-	test.runIf(isNewest)("the log does not blame an instance for visitors who left during the hold", async () => {
-		const route = "http://left.test";
-		await stopInstance("left", { route }, route);
+	if (isNewest)
+		test("the log does not blame an instance for visitors who left during the hold", async () => {
+			const route = "http://left.test";
+			await stopInstance("left", { route }, route);
 
-		const sockets = Array.from({ length: 8 }, () => connect(site.balancer.httpPort, site.host).resume());
-		for (const socket of sockets) socket.write("GET /held HTTP/1.1\r\nHost: left.test\r\n\r\n");
-		await expect.poll(countOpen).toBe(sockets.length);
-		// The visitors' patience, and the time until the instance returns, are the input of this test.
-		await setTimeout(1_500);
-		for (const socket of sockets) socket.destroy();
-		await setTimeout(1_500);
-		await register(site.agent.client, "left/left-2", site.shop, { route });
+			const sockets = Array.from({ length: 8 }, () => connect(site.balancer.httpPort, site.host).resume());
+			for (const socket of sockets) socket.write("GET /held HTTP/1.1\r\nHost: left.test\r\n\r\n");
+			await expect.poll(countOpen).toBe(sockets.length);
+			// The visitors' patience, and the time until the instance returns, are the input of this test.
+			await setTimeout(1_500);
+			for (const socket of sockets) socket.destroy();
+			await setTimeout(1_500);
+			await register(site.agent.client, "left/left-2", site.shop, { route });
 
-		const readRows = async () => {
-			const { Requests } = await site.agent.client.consumers.requests({ address: "left.test" });
-			return Requests.filter(({ Path }) => Path === "/held").map(({ Instance, Cause }) => ({ Instance, Cause }));
-		};
-		const Cause = "the client gave up while the balancer was waiting for an instance (ROUTE_HOLD)";
-		await expect.poll(readRows).toHaveLength(sockets.length);
-		expect(await readRows()).toEqual(sockets.map(() => ({ Instance: "", Cause })));
-	});
+			const readRows = async () => {
+				const { Requests } = await site.agent.client.consumers.requests({ address: "left.test" });
+				return Requests.filter(({ Path }) => Path === "/held").map(({ Instance, Cause }) => ({ Instance, Cause }));
+			};
+			const Cause = "the client gave up while the balancer was waiting for an instance (ROUTE_HOLD)";
+			await expect.poll(readRows).toHaveLength(sockets.length);
+			expect(await readRows()).toEqual(sockets.map(() => ({ Instance: "", Cause })));
+		});
 
 	test("a held request follows its path to another service, and the others are served", async () => {
 		const route = "http://moves.test";
