@@ -17,7 +17,8 @@ it("the web UI keeps a container's past and its outage after it has restarted", 
 		await Promise.all([ui.close(), agent.stop("SIGKILL"), registrator.stop("SIGKILL"), removeContainers()]);
 	});
 
-	const healthCheck = ["--health-cmd", "test ! -e /broken", "--health-interval", "200ms", "--health-retries", "1"];
+	// `docker kill` also ends a running HEALTHCHECK, so a single failure must not count.
+	const healthCheck = ["--health-cmd", "test ! -e /broken", "--health-interval", "500ms", "--health-retries", "3"];
 	await run("rt-one", "--expose", "80", ...healthCheck);
 	const page = await ui.open("dc1/services/rt-api");
 	const row = (name: RegExp) => page.getByRole("row", { name });
