@@ -5,5 +5,6 @@ export { derivedNodeId } from "./derived-node-id.ts";
 export { recordGivenUp, requireNotGivenUp } from "./given-up.ts";
 export { guardDataDir } from "./guard-directory.ts";
 export { readKnownLog, recordKnownLog } from "./known-etcd-log.ts";
+export { readLastContact, writeLastContact } from "./last-contact.ts";
 export { requireLog } from "./lost-log.ts";
 export { recoverNodeId } from "./lost-node-id.ts";

@@ -6,4 +6,5 @@ export { type CommonClock, createCommonClock } from "./common-clock.ts";
 export { createEtcdEngine, type EtcdEngine } from "./etcd-engine.ts";
 export { type Cluster, dependsOnOthers, openCluster } from "./open-cluster.ts";
 export { createRaftEngine, type RaftEngine } from "./raft-engine.ts";
+export { recordLeader } from "./record-leader.ts";
 export type { StateEngine } from "./state-engine.ts";

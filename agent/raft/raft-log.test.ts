@@ -163,23 +163,6 @@ describe("the log of several servers", () => {
 		await expect(follower?.verifyLeader()).rejects.toMatchObject({ code: "NO_LEADER" });
 	});
 
-	it("tells how long there was no leader, but not before the first one", async () => {
-		const servers = new Servers();
-		const first = await servers.cluster(["a", "b", "c"]);
-		expect(first.state().leaderlessMs).toBe(0);
-
-		for (const id of servers.logs.keys()) servers.down.add(id);
-		await servers.clock.advanceAsync(60_000);
-		servers.down.clear();
-		const afterOutage = (await servers.leader()).state().leaderlessMs;
-		expect(afterOutage).toBeGreaterThan(55_000);
-		expect(afterOutage).toBeLessThan(65_000);
-
-		await servers.clock.advanceAsync(60_000);
-		await (await servers.leader()).close();
-		expect((await servers.leader()).state().leaderlessMs).toBeLessThan(5_000);
-	});
-
 	it("one server alone leads and remembers", async () => {
 		const servers = new Servers();
 		const log = await servers.cluster(["a"]);

@@ -189,7 +189,6 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			isLeaseOver: raft.isLeaseOver,
 			isOutdated: loop.isOutdated,
 			downtimeMs: loop.downtimeMs,
-			leaderlessMs: loop.leaderlessMs,
 			lastContactMs: leading ? 0 : clock.monotonicMs() - (raft.lastContactMs ?? this.#startedMs),
 			term: raft.term,
 			lastIndex: raft.lastIndex + indexOffset,

@@ -149,11 +149,6 @@ export class RaftLoop<Result> {
 	#lastUnexpectedError: string | undefined;
 	/** Whether the server has started with a log, and has not applied what the cluster committed in the meantime. */
 	#isOutdated: boolean;
-	/** Since when no leader is known. A server that has never had one is not missing it. */
-	#leaderlessSinceMs: number | undefined;
-	#hadLeader = false;
-	/** See `LogState.leaderlessMs`. */
-	leaderlessMs = 0;
 	/** The commit index that a leader first sent after the start. */
 	#firstLeaderCommitIndex: number | undefined;
 	#timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
@@ -182,7 +177,6 @@ export class RaftLoop<Result> {
 		this.applier = new Applier({ ...options, ...deps, onResume, onFailed });
 		this.#isOutdated = deps.raft.lastIndex > 0;
 		this.downtimeMs = deps.downtimeMs;
-		if (this.#isOutdated) this.#leaderlessSinceMs = options.clock.monotonicMs() - (deps.downtimeMs ?? 0);
 
 		const onError = (error: unknown) => options.onUnexpectedError?.("store the commit index", error);
 		this.#commitWriter = new CommitWriter({ ...options, raft: deps.raft, stored: deps.replayThrough, onError });
@@ -332,22 +326,11 @@ export class RaftLoop<Result> {
 		this.#handleOutputs(this.raft.takeOutputs());
 		if (!this.#isReplacingLog) this.applier.applyCommitted();
 		this.#isOutdated &&= !this.#hasCaughtUp();
-		this.#timeLeaderless();
 		this.#onStep(undefined);
 		this.#commitWriter.update();
 		this.raft.forgetApplied(Math.min(this.applier.appliedIndex, this.raft.commitIndex));
 		if (this.#storing === undefined) this.#storing = this.#storePending();
 		this.#setTimer(this.raft.nextDueMs());
-	}
-
-	#timeLeaderless(): void {
-		const hasLeader = this.raft.leader !== undefined;
-		if (hasLeader === this.#hadLeader) return;
-
-		const nowMs = this.#options.clock.monotonicMs();
-		if (hasLeader) this.leaderlessMs = nowMs - (this.#leaderlessSinceMs ?? nowMs);
-		else this.#leaderlessSinceMs = nowMs;
-		this.#hadLeader = hasLeader;
 	}
 
 	/** Returns whether the state has everything that was committed when this server first had a leader, or became one. */

@@ -84,8 +84,6 @@ export interface LogState {
 	readonly isOutdated?: boolean;
 	/** The time from the last stored commit to this server's start. Undefined if that is unknown. */
 	readonly downtimeMs?: number | undefined;
-	/** How long this server knew no leader before the present one. After a restart, this includes `downtimeMs`. */
-	readonly leaderlessMs?: number;
 	/** Time since the last message from the leader. 0 on the leader. */
 	readonly lastContactMs: number;
 	readonly term: number;

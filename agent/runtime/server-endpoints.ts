@@ -224,7 +224,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		snapshot: snapshotEndpoints(server, { log: withinQuota(log, quota), pool: options.serverPool, clock, logger }),
 		internal: internalEndpoints(server),
 		agents: agentsEndpoints(server, { clock, random, pool: options.agents }),
-		timeline: timelineEndpoints(server, { ...options, logger, leaderlessMs: () => log.state().leaderlessMs ?? 0 }),
+		timeline: timelineEndpoints(server),
 		tools: toolEndpoints(server, {
 			clock,
 			commits,

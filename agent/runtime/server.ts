@@ -29,6 +29,7 @@ import { waitAtMost } from "./closers.ts";
 import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
 import { applyHistoryRules } from "./history-rules.ts";
+import { loadContactMs, startLeaderRecords } from "./leader-records.ts";
 import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { openServerPort } from "./server-port.ts";
@@ -85,6 +86,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	const { config, tokens, clock, activity, metrics, logger, opened } = deps;
 	const self = { id: deps.nodeId, address: hostPort(config.advertiseAddress, config.ports.server) };
 
+	const storedContactMs = await loadContactMs(deps);
 	const engine = await startEngine(deps, self);
 	engine.store.onActivity(() => activity.notify());
 	engine.leadership?.observe(() => activity.notify());
@@ -96,6 +98,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	const poolOpened = await followRemovals(deps, engine.store);
 
 	const commonClock = openCommonClock(deps, cluster);
+	startLeaderRecords(deps, core, { clock: commonClock, storedContactMs });
 	const local: LocalEndpoints = openLocalEndpoints(deps, core, commonClock);
 
 	const { tools, kv } = local.current();

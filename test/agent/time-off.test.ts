@@ -1,0 +1,25 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { expect, it, onTestFinished } from "vitest";
+import { leaderlessSinceMs } from "../../protocol/api/timeline.ts";
+import { newHost } from "../support/addresses.ts";
+import { startAgent, temporaryDir } from "./support.ts";
+
+it.each(["SIGTERM", "SIGKILL"] as const)("a single server records since when it was off after %s", async (signal) => {
+	const [host, dir] = [newHost(), temporaryDir()];
+	let agent = await startAgent(host, { dir });
+	onTestFinished(() => agent.kill("SIGKILL"));
+	const writtenMs = Date.now();
+	await agent.client.kv.put("k", "v");
+	await agent.kill(signal);
+	const stoppedMs = Date.now();
+
+	// The time that the server is off is the input of this test.
+	await sleep(10_000);
+	agent = await startAgent(host, { dir });
+	const readEntries = async () => (await agent.client.timeline.changes({ kinds: ["leader"] })).value.Entries;
+	await expect.poll(readEntries).toHaveLength(1);
+
+	const [sinceMs] = (await readEntries()).map(leaderlessSinceMs);
+	expect(sinceMs).toBeGreaterThanOrEqual(writtenMs);
+	expect(sinceMs).toBeLessThanOrEqual(stoppedMs);
+});
