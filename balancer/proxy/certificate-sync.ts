@@ -18,8 +18,8 @@ export class CertificateSync {
 	readonly #list: RuntimeCertificates;
 	/** The certificates that the running process has loaded or rejected, and that therefore need not be sent again. */
 	#sent = new Map<string, HostCertificate>();
-	/** The certificates that were on disk when the next process was about to start, and that it will therefore load. */
-	#onDiskAtStart: ReadonlyMap<string, HostCertificate> = new Map();
+	/** The certificates that were on disk when the latest process was about to start, unless they were replaced in it. */
+	#onDiskAtStart = new Map<string, HostCertificate>();
 	#mayHaveStarted = false;
 	/** Why HAProxy rejected a certificate, by filter. */
 	readonly #rejections = new Map<string, string>();
@@ -62,7 +62,6 @@ export class CertificateSync {
 		const isCertain = ([filter, certificate]: [string, HostCertificate]) =>
 			this.#list.files.has(files.certificateFile(filter)) && files.written.get(filter) === certificate;
 		this.#sent = new Map([...this.#onDiskAtStart].filter(isCertain));
-		this.#onDiskAtStart = new Map();
 
 		// A reload between two commands can make HAProxy reject a certificate that the new process has already read from
 		// disk. Such a rejection no longer applies.
@@ -105,6 +104,8 @@ export class CertificateSync {
 	}
 
 	async #sendOne(filter: string, certificate: HostCertificate): Promise<void> {
+		if (this.#onDiskAtStart.get(filter) !== certificate) this.#onDiskAtStart.delete(filter);
+
 		try {
 			await this.#list.set(this.#files.certificateFile(filter), filter, certificate.pem);
 			this.#rejections.delete(filter);

@@ -41,6 +41,31 @@ test("a certificate that is renewed while the first HAProxy starts is sent, also
 	expect(haproxy.store.served.get(host)).toBe(renewed.get(host)?.pem);
 });
 
+test("reading HAProxy again after a reload sends only the certificates that have changed since", async () => {
+	const { files, load, haproxy, sync } = machine();
+	const [loaded, renewed] = [version(1), version(2)];
+	await files.writeCertificates(loaded);
+	sync.beforeReload();
+	haproxy.store = load();
+	const newWorker = load();
+
+	// An upload would fail.
+	haproxy.cutsOff = /^commit/;
+	for (let reads = 0; reads < 2; reads++) {
+		await sync.read();
+		await sync.send(loaded);
+	}
+
+	// The renewal reaches only the old worker.
+	haproxy.cutsOff = undefined;
+	await files.writeCertificates(renewed);
+	await sync.send(renewed);
+	haproxy.store = newWorker;
+	await sync.read();
+	await sync.send(renewed);
+	expect(newWorker.served.get(host)).toBe(renewed.get(host)?.pem);
+});
+
 test.each([/^commit/, /^add/])("a reply to %s that ends after its first line is not a rejection", async (command) => {
 	const { haproxy, sync } = machine();
 	haproxy.cutsOff = command;
