@@ -19,7 +19,8 @@ export function startLeaderRecords(
 ): void {
 	if (leadership === undefined) return;
 
-	const leader = () => raft?.log.cluster().leader ?? etcd?.log.leader();
+	// A log that has failed knows no leader, and cannot be asked for its cluster.
+	const leader = () => (log.state().knownLeader ? (raft?.log.cluster().leader ?? etcd?.log.leader()) : undefined);
 	const stop = recordLeader({
 		...time,
 		node: config.nodeName,
