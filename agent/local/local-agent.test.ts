@@ -664,6 +664,40 @@ describe("local agent", () => {
 			expect((await describeCatalog(endpoints))["shop"]).toEqual(["81"]);
 		});
 
+		it.each([
+			["172.17.0.2", "tcp", "passing"],
+			["172.17.0.3", "tcp", "critical"],
+			["172.17.0.2", "http", "passing"],
+			["172.17.0.3", "http", "critical"],
+		] as const)("confirmed at %s, its %s check of the previous address is %s", async (address, kind, expected) => {
+			const request = {
+				method: "",
+				header: {},
+				body: "",
+				disableRedirects: false,
+				tlsServerName: "",
+				tlsSkipVerify: false,
+			};
+			const targets = (host: string) => ({
+				tcp: { target: `${host}:80` },
+				http: { http: { ...request, url: `http://${host}/` } },
+			});
+			const probe = (host: string) => plan({}, { kind, intervalMs: 10_000, ...targets(host)[kind] });
+			const first = await start({ store });
+			await register(first, shop, [probe(shop.address)], api);
+			first.close();
+
+			const agent = await start({ store });
+			agent.reportCheck("service:shop", "passing", "whoever has this address now");
+			await register(agent, { ...shop, address }, [probe(address)], api);
+			expect((await describeCatalog(endpoints))["shop"]).toEqual(["80", `service:shop=${expected}`]);
+
+			// As in Consul, a check of a confirmed service keeps its result.
+			agent.reportCheck("service:shop", "passing", "");
+			await register(agent, shop, [probe("172.17.0.4")], api);
+			expect((await describeCatalog(endpoints))["shop"]).toEqual(["80", "service:shop=passing"]);
+		});
+
 		it("ends an operator's drain after a reboot, but not after a quick restart or for another service", async () => {
 			const first = await start({ store });
 			for (const id of ["shop", "vm"]) await first.serviceMaintenance(id, true, requestedDrain, "");

@@ -72,6 +72,7 @@ export function createRegistrations({
 		const service = weight === undefined ? registered : withWeight(registered, weight);
 
 		const plans = maintenance === undefined ? ownPlans : [...ownPlans, createMaintenancePlan(content, maintenance)];
+		for (const id of findMovedProbeIds(table, content.id, plans)) health.remove(id);
 		const addedChecks = plans.map((plan) => createCheck(table, withServiceFields(plan, content), token, source));
 		const addedIds = new Set(addedChecks.map(({ current }) => current.checkId));
 		const replacedIds = options.replaceExistingChecks ? findReplacedCheckIds(table, content.id, addedIds) : [];
@@ -207,6 +208,21 @@ function createCheck(table: RegistrationTable, registered: CheckPlan, token: str
 	const result: Partial<CheckContent> =
 		existing === undefined ? {} : { status: existing.status, output: existing.output };
 	return { registered, current: Object.freeze({ ...registered.content, ...result }), token, source };
+}
+
+/**
+ * Returns the IDs of a restored container's checks that get a new target when it is confirmed. Their results must not
+ * be kept, because they may come from another container that has taken the previous address.
+ */
+function findMovedProbeIds(table: RegistrationTable, serviceId: string, plans: readonly CheckPlan[]): string[] {
+	if (!table.checks.has(unconfirmedCheckId(serviceId))) return [];
+
+	const targetOf = ({ http, target }: CheckPlan) => http?.url ?? target;
+	return plans.flatMap((plan) => {
+		const { checkId } = plan.content;
+		const existing = table.checks.get(checkId)?.registered;
+		return existing !== undefined && targetOf(existing) !== targetOf(plan) ? checkId : [];
+	});
 }
 
 /** Returns the check with its service's name and tags, which API responses about checks include. */
