@@ -5,7 +5,6 @@ import {
 	countsSince,
 	departureSeconds,
 	failedRequests,
-	finishedRequests,
 	meanResponseMs,
 	noCounts,
 } from "../../protocol/traffic/index.ts";
@@ -63,6 +62,7 @@ export class Tally {
 	endPeriod(seconds: number): PeriodCounts {
 		const { counts } = this.total;
 		const period = countsSince(this.#periodStart, counts);
+		const ended = period.Requests + this.#periodStart.Open - counts.Open;
 		const GaveUp = this.gaveUp - this.#gaveUpBeforePeriod;
 		this.#periodStart = counts;
 		this.#gaveUpBeforePeriod = this.gaveUp;
@@ -72,7 +72,7 @@ export class Tally {
 		const MeanMs = period.Responses > 0 ? Math.round(meanResponseMs(period)) : this.report.MeanMs;
 		// A request that waits fails in a later period, so errors are compared with the requests that have ended.
 		const errors = failedRequests(period) + GaveUp;
-		const requests = errors > 0 ? finishedRequests(period) + GaveUp : period.Requests;
+		const requests = errors > 0 ? Math.max(errors, ended) : period.Requests;
 		const report = {
 			Requests: counts.Requests,
 			Errors: failedRequests(counts) + this.gaveUp,
