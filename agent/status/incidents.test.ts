@@ -204,6 +204,14 @@ describe("the record of incidents", () => {
 		expect(run(30, [balancer("m1", { ...failing, Since: at(27) })])).toEqual(["down 27: GET / returns 500"]);
 	});
 
+	it("records a short outage that begins just after an ejection has ended", () => {
+		const { run } = leader();
+		run(30, [balancer("m1", ejected)]);
+		run(5, [balancer("m1", ok)]);
+		expect(run(5, [balancer("m1", { ...failing, Since: at(31) })])).toEqual(["down 31: GET / returns 500"]);
+		expect(run(30, [balancer("m1", ejected)])[0]).toBe("down 31 ended 40: GET / returns 500");
+	});
+
 	it("records a real recovery between an ejection and an outage", () => {
 		const { run } = leader();
 		run(30, [balancer("m1", ejected)]);

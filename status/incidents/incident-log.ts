@@ -367,9 +367,10 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 	return changeCause(stored, observed, history.latestCause?.sinceMs ?? nowMs);
 }
 
-/** Returns whether an outage had already begun when a milder incident seemed to end, so that nothing has recovered. */
+/** Returns whether an outage began about when a milder incident seemed to end, so that nothing has recovered. */
 function hasWorsened({ State, EndedAt = "" }: Incident, observed: Incident): boolean {
-	return State === "degraded" && observed.State === "down" && Date.parse(observed.Since) <= Date.parse(EndedAt);
+	const breakMs = Date.parse(observed.Since) - Date.parse(EndedAt);
+	return State === "degraded" && observed.State === "down" && breakMs <= closeDelays.down.firstMs;
 }
 
 /**
