@@ -57,6 +57,11 @@ export function withDrainTime(text: string): string {
 	});
 }
 
+/** Replaces the deadline in the reason of a drain in the history, which may have been ended before that time. */
+export function withPlannedDrainTime(text: string): string {
+	return text.replace(drainPattern, (_, time: string) => `Drain planned until ${formatTime(time)}`);
+}
+
 /** Formats how long ago something happened: `4 min`, `2 h`. */
 export function formatAge(moment: Moment): string {
 	// Reading `now` makes the calling component render again every minute. `Date.now()` is the more exact of the two.

@@ -14,7 +14,7 @@ import { capitalize } from "../words.ts";
 import { type Check, worstReason } from "./checks.tsx";
 import { Segments } from "./choices.tsx";
 import { Reason, stateLabels } from "./state.tsx";
-import { formatAge, formatTime, now, withDrainTime } from "./time.tsx";
+import { formatAge, formatTime, now, withPlannedDrainTime } from "./time.tsx";
 
 // Draws the health history of an instance or check as a row of bars, each of which covers a few minutes. The page calls
 // `useTimelineHistory` once to load the changes, and all components in this file share the result.
@@ -274,7 +274,7 @@ function timeRange({ readAtMs }: History): Range {
 
 function describeSpan({ fromMs, toMs, state, reason }: Span, nowMs: number): string {
 	const end = toMs === nowMs && interruption.value === undefined ? "now" : formatTime(toMs);
-	const cause = reason === "" ? "" : `: ${withShortDefaultReason(withDrainTime(reason))}`;
+	const cause = reason === "" ? "" : `: ${withShortDefaultReason(withPlannedDrainTime(reason))}`;
 	return `${spanLabels[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${cause}`;
 }
 

@@ -13,7 +13,7 @@ import { notify } from "../../components/notices.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
 import { Reason } from "../../components/state.tsx";
 import { Name, Table, toggleKey } from "../../components/table.tsx";
-import { formatTime, Time } from "../../components/time.tsx";
+import { formatTime, Time, withPlannedDrainTime } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
 import { listNames, pluralize } from "../../words.ts";
@@ -199,7 +199,7 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 					{after !== undefined && <ins>{after || "empty"}</ins>}
 				</>
 			)}
-			{state !== "passing" && <Reason state={state} text={reason} />} {attribution}
+			{state !== "passing" && <Reason state={state} text={withPlannedDrainTime(reason ?? "")} />} {attribution}
 		</span>
 	);
 }

@@ -93,7 +93,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 						),
 				},
 				{ label: "Version", width: 112, class: "quiet", cell: ({ version }) => version },
-				{ label: "Since", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
+				{ label: "Changed", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
 			]}
 		/>
 	);

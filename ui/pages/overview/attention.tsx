@@ -82,7 +82,7 @@ export function Attention() {
 							),
 					},
 					{
-						label: "Since",
+						label: "Changed",
 						width: mainProblems.some(({ Since }) => formatTime(Since).includes(" ")) ? 184 : 136,
 						class: "after end",
 						cell: ({ problem }) => (

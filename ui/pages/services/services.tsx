@@ -110,7 +110,7 @@ function Services({ rows, hasRoutes }: { readonly rows: readonly Row[]; readonly
 				},
 				...(hasRoutes ? [routeColumn] : []),
 				{ label: "Tags", width: hasRoutes ? "13%" : "24%", cell: ({ tags }) => renderTags(tags) },
-				{ label: "Since", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
+				{ label: "Changed", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
 			]}
 		/>
 	);
