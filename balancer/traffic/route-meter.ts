@@ -99,6 +99,8 @@ export class RouteMeter {
 		// The backend counts a connected visitor who gave up as a response with the status 400.
 		const ClientErrors = Math.max(0, counts.ClientErrors - this.#gaveUpSinceReading);
 		this.#gaveUpSinceReading = 0;
+		const instanceErrors = servers.counts.ClientErrors + servers.counts.ServerErrors;
+		this.total.ownErrors += Math.max(0, ClientErrors + counts.ServerErrors - instanceErrors);
 		this.total.add(withFailures({ ...backendIncrease, counts: { ...counts, ClientErrors } }, lateFailures));
 	}
 }

@@ -125,11 +125,12 @@ export class RouteWatch {
 	 * `seconds` is infinite for the first period, whose start is unknown.
 	 */
 	endPeriod(seconds: number, nowMs: number): { total: PeriodCounts; instances: ReadonlyMap<string, PeriodCounts> } {
-		const total = this.meter.total.endPeriod(seconds);
+		const kind = { isHttp: isHttp(this.#served.route) };
+		const total = this.meter.total.endPeriod(seconds, kind);
 		const byId = new Map<string, TrafficCounts>();
 		const instances = new Map<string, PeriodCounts>();
 		for (const { id, name, tally } of this.meter.instances.values()) {
-			const counts = tally.endPeriod(seconds);
+			const counts = tally.endPeriod(seconds, kind);
 			byId.set(id, counts);
 
 			const sameName = instances.get(name);
@@ -138,7 +139,7 @@ export class RouteWatch {
 		}
 
 		this.#usualPeak = Math.max(total.Open, this.#usualPeak + peakDecay * (total.Open - this.#usualPeak));
-		if (isHttp(this.#served.route) && Number.isFinite(seconds)) {
+		if (kind.isHttp && Number.isFinite(seconds)) {
 			this.health.endPeriod({ startMs: nowMs - 1_000 * seconds, total, byId }, nowMs);
 			this.#updateProblem();
 		}

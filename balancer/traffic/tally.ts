@@ -5,6 +5,7 @@ import {
 	countsSince,
 	departureSeconds,
 	failedRequests,
+	finishedRequests,
 	meanResponseMs,
 	noCounts,
 } from "../../protocol/traffic/index.ts";
@@ -40,6 +41,8 @@ export class Tally {
 	 * and `total` decides about ejections and deployments.
 	 */
 	gaveUp = 0;
+	/** The errors of the current period that the balancer has returned itself. `Responses` does not include them. */
+	ownErrors = 0;
 	/** See `InstanceTraffic.Departures`. */
 	readonly departures: number[] = [];
 	#periodStart = noCounts;
@@ -59,12 +62,13 @@ export class Tally {
 	}
 
 	/** Updates the report, and returns the counts of the period. */
-	endPeriod(seconds: number): PeriodCounts {
+	endPeriod(seconds: number, { isHttp }: { readonly isHttp: boolean }): PeriodCounts {
 		const { counts } = this.total;
 		const period = countsSince(this.#periodStart, counts);
-		const ended = period.Requests + this.#periodStart.Open - counts.Open;
 		const GaveUp = this.gaveUp - this.#gaveUpBeforePeriod;
+		const finished = finishedRequests(period) + this.ownErrors + GaveUp;
 		this.#periodStart = counts;
+		this.ownErrors = 0;
 		this.#gaveUpBeforePeriod = this.gaveUp;
 
 		// Rates are rounded to one decimal place.
@@ -72,7 +76,7 @@ export class Tally {
 		const MeanMs = period.Responses > 0 ? Math.round(meanResponseMs(period)) : this.report.MeanMs;
 		// A request that waits fails in a later period, so errors are compared with the requests that have ended.
 		const errors = failedRequests(period) + GaveUp;
-		const requests = errors > 0 ? Math.max(errors, ended) : period.Requests;
+		const requests = errors > 0 && isHttp ? Math.max(errors, finished) : period.Requests;
 		const report = {
 			Requests: counts.Requests,
 			Errors: failedRequests(counts) + this.gaveUp,
