@@ -212,6 +212,14 @@ describe("the record of incidents", () => {
 		expect(run(30, [balancer("m1", ejected)])[0]).toBe("down 31 ended 40: GET / returns 500");
 	});
 
+	it("leaves out a restart just after an ejection has ended", () => {
+		const { run } = leader();
+		run(30, [balancer("m1", ejected)]);
+		run(5, [balancer("m1", ok)]);
+		const entries = [...run(5, [balancer("m1", { ...vacant, Since: at(31) })]), ...run(60, [balancer("m1", ok)])];
+		expect(entries).toEqual(["degraded 0 ended 30: shop-2@m1: ejected"]);
+	});
+
 	it("records a real recovery between an ejection and an outage", () => {
 		const { run } = leader();
 		run(30, [balancer("m1", ejected)]);

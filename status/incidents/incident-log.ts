@@ -370,7 +370,9 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 /** Returns whether an outage began about when a milder incident seemed to end, so that nothing has recovered. */
 function hasWorsened({ State, EndedAt = "" }: Incident, observed: Incident): boolean {
 	const breakMs = Date.parse(observed.Since) - Date.parse(EndedAt);
-	return State === "degraded" && observed.State === "down" && breakMs <= closeDelays.down.firstMs;
+	// Only a request or a probe can show that a readmitted instance still fails, and the first one takes a moment.
+	const breakMsMax = isDetectedFromTraffic(observed.Cause) ? closeDelays.down.firstMs : 0;
+	return State === "degraded" && observed.State === "down" && breakMs <= breakMsMax;
 }
 
 /**
