@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { errorCode } from "../../lib/errors.ts";
 
 /**
- * The date of this empty file says when the server last knew a leader. A date cannot be torn, and needs no sync, because
- * an older one only lengthens the time that the history shows as unknown.
+ * The date of this empty file says when the server last knew a leader. A date cannot be torn, and needs no sync,
+ * because an older one only lengthens the time that the history shows as unknown.
  */
 const fileName = "last-contact";
 
