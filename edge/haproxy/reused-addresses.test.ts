@@ -88,8 +88,7 @@ test.each([
 
 	fence.containerAttaching(name);
 	await clock.advanceAsync(0);
-	const attempts = ends ? ["route_1/a CON"] : [];
-	expect(ended).toEqual({ current: [], previous: attempts });
+	expect(ended).toEqual({ current: [], previous: ends ? all.previous : [] });
 });
 
 test.each([
@@ -114,7 +113,7 @@ test.each([
 
 test.each([
 	[false, []],
-	[true, ["route_1/a CON", "route_1/a TAR"]],
+	[true, ["route_1/a CON"]],
 ])("if a previous worker has disabled the server (cluster: %s), it ends %j", async (isCluster, expected) => {
 	const { clock, fence, ended } = start(0, isCluster, ["route_1/a CON", "route_1/a TAR"], 1);
 	fence.containersChanged({ services: [], callers: [running("stranger")] });
@@ -133,7 +132,8 @@ test.each([
 		for (const services of [[{ ...shop, status }], [], []]) fence.containersChanged({ services });
 
 		await clock.advanceAsync(0);
-		expect(ended).toEqual({ current: attempts, previous: attempts });
+		// A previous worker would also try the server again, because it has not disabled it.
+		expect(ended).toEqual({ current: attempts, previous: attempts.length > 0 ? all.previous : [] });
 	},
 );
 

@@ -113,17 +113,17 @@ export class ReusedAddresses {
 		this.#closing.abort();
 	}
 
-	/** Ends the attempts that are in progress. With `all`, it also ends the requests that would try the server again. */
+	/** Ends the attempts that are in progress. With `all`, it also ends the link's requests between two attempts. */
 	#endRequests(endpoints: ReadonlySet<string>, scope: "attempts" | "all"): void {
 		const { sendCommand, previousWorkers, isCluster } = this.#dependencies;
 		const sendToCurrent = (command: string) => sendCommand(command, timeoutMs);
 		// Between two attempts, a route's request chooses a server again, and the fence has disabled this one. That does
-		// not help in a worker that was replaced before, or for a request from the mTLS link, which names its server.
+		// not help for a request from the mTLS link, which names its server.
 		const timesOutFirst = (backend: string) => !isCluster && backendNumber(backend) !== undefined;
 		const endsInCurrent: Ends = ({ backend, isAttempting }) =>
 			isAttempting ? !timesOutFirst(backend) : scope === "all" && backend.startsWith("link_");
-		const endsInPrevious: Ends = ({ backend, isAttempting, isDisabled }) =>
-			(isAttempting || scope === "all") && !(isDisabled && timesOutFirst(backend));
+		// A worker that was replaced before the server was disabled would begin another attempt.
+		const endsInPrevious: Ends = (request) => !request.isDisabled || endsInCurrent(request);
 
 		const endInCurrent = () => endConnecting(sendToCurrent, endpoints, endsInCurrent, chainMax);
 		const endInPrevious = async () => {

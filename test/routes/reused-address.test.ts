@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Fence } from "../../edge/haproxy/fence.ts";
 import { HaproxyMaster, nodeHaproxyClient, readSessions } from "../../lib/haproxy/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
@@ -21,10 +21,10 @@ const oldWorkers = () => new HaproxyMaster(nodeHaproxyClient, join(m1.dir, "run/
 const stranger = { name: "stranger", project: "", services: [], addresses: [host] };
 
 /** Starts the fence that process 1 would run, and returns a function that reports the containers to it. */
-function startFence() {
+function startFence(log = () => {}) {
 	const fence = new Fence({
 		...{ clock: nodeClock, isCluster: true, sendCommand, previousWorkers: oldWorkers },
-		...{ stopServing: async () => {}, log() {} },
+		...{ stopServing: async () => {}, log },
 	});
 	onTestFinished(() => fence.close());
 	return (...callers: (typeof stranger)[]) => fence.containersChanged([...m1.services.values()], callers);
@@ -67,7 +67,8 @@ async function sendOrder(name: string) {
 test.each(["current", "previous"])(
 	"a request that the %s worker is connecting does not reach the next owner of a crashed container's address",
 	async (name) => {
-		const [report, container] = [startFence(), await startCrashingContainer(name)];
+		const log = vi.fn();
+		const [report, container] = [startFence(log), await startCrashingContainer(name)];
 		report();
 		container.crash();
 		const { status } = await sendOrder(name);
@@ -81,6 +82,9 @@ test.each(["current", "previous"])(
 
 		await m1.remove(name);
 		report();
+		// This test could take the address much sooner than Docker starts a container, so it lets the fence finish.
+		await expect.poll(() => log).toHaveBeenCalled();
+
 		const arrivals: unknown[] = [];
 		const nextOwner = createServer(({ method }, response) => response.end(String(arrivals.push(method))));
 		onTestFinished(() => void nextOwner.close());
