@@ -16,9 +16,11 @@ it.each([
 });
 
 it.each([
-	["all requests", 0, [1, 1]],
-	["half of the requests", 10, [2, 1]],
-])("the rates of a route that returns its own 503 for %s, after their hold", (_, Responses, rates) => {
+	["503 for all requests, after their hold", { Responses: 10, ServerErrors: 10 }, {}, [1, 1]],
+	["503 for half of the requests", { Responses: 20, ServerErrors: 10 }, { Responses: 10 }, [2, 1]],
+	["503 while other responses stay open", { Responses: 10, ServerErrors: 10 }, { Responses: 10 }, [2, 1]],
+	["redirects to a login page", { Responses: 50, ServerErrors: 3 }, { Responses: 5, ServerErrors: 3 }, [5, 0.3]],
+])("the rates of a route that returns its own %s", (_, backend, instance, rates) => {
 	const meter = new RouteMeter();
 	const row = (server: string | undefined, counts: object) => ({
 		counters: { server },
@@ -27,7 +29,7 @@ it.each([
 	const served = { route: { address: { scheme: "http" } }, backend: { servers: [] } };
 
 	for (let period = 0; period < 2; period++) {
-		const rows = [row(undefined, { Requests: 50, ServerErrors: 10 }), row("shop-1", { Responses })];
+		const rows = [row(undefined, { Requests: 50, ...backend }), row("shop-1", instance)];
 		meter.addReading(rows as never, served as never);
 		meter.total.endPeriod(10, { isHttp: true });
 		expect([meter.total.report.RequestsPerSecond, meter.total.report.ErrorsPerSecond]).toEqual(rates);

@@ -98,9 +98,12 @@ export class RouteMeter {
 
 		// The backend counts a connected visitor who gave up as a response with the status 400.
 		const ClientErrors = Math.max(0, counts.ClientErrors - this.#gaveUpSinceReading);
+		const responses = backendIncrease.counts.Responses - this.#gaveUpSinceReading;
 		this.#gaveUpSinceReading = 0;
-		const instanceErrors = servers.counts.ClientErrors + servers.counts.ServerErrors;
-		this.total.ownErrors += Math.max(0, ClientErrors + counts.ServerErrors - instanceErrors);
+
+		// The backend counts a response only at its end, so open streams could hide the balancer's errors in the total.
+		const ownErrors = ClientErrors + counts.ServerErrors - servers.counts.ClientErrors - servers.counts.ServerErrors;
+		this.total.ownResponses += Math.max(0, ownErrors, responses - servers.counts.Responses);
 		this.total.add(withFailures({ ...backendIncrease, counts: { ...counts, ClientErrors } }, lateFailures));
 	}
 }

@@ -41,8 +41,8 @@ export class Tally {
 	 * and `total` decides about ejections and deployments.
 	 */
 	gaveUp = 0;
-	/** The errors of the current period that the balancer has returned itself. `Responses` does not include them. */
-	ownErrors = 0;
+	/** The responses of the current period that the balancer has returned itself. `Responses` does not include them. */
+	ownResponses = 0;
 	/** See `InstanceTraffic.Departures`. */
 	readonly departures: number[] = [];
 	#periodStart = noCounts;
@@ -66,9 +66,9 @@ export class Tally {
 		const { counts } = this.total;
 		const period = countsSince(this.#periodStart, counts);
 		const GaveUp = this.gaveUp - this.#gaveUpBeforePeriod;
-		const finished = finishedRequests(period) + this.ownErrors + GaveUp;
+		const finished = finishedRequests(period) + this.ownResponses + GaveUp;
 		this.#periodStart = counts;
-		this.ownErrors = 0;
+		this.ownResponses = 0;
 		this.#gaveUpBeforePeriod = this.gaveUp;
 
 		// Rates are rounded to one decimal place.
