@@ -3,7 +3,7 @@
  * builds the programs and the image first, and runs everything on the Node that we ship. Needs root,
  * `npm run tools -- bench` and a quiet machine.
  *
- *   npm run bench -- all          takes about 75 minutes on two cores
+ *   npm run bench -- all          takes 75 to 100 minutes on two cores
  *   npm run bench -- all resume   continues an interrupted run, unless the machine or the build has changed
  */
 import { execFileSync } from "node:child_process";
