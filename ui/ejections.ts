@@ -1,3 +1,4 @@
+import { groupBy } from "../lib/collections/group-by.ts";
 import type { TimelineEntry } from "../protocol/api/index.ts";
 import { type Incident, type IncidentEvent, parseIncidentNote } from "../protocol/routes/incidents.ts";
 import { overlay, type Span } from "./spans.ts";
@@ -23,7 +24,7 @@ export function findEjectionPeriods(
 	const present = [...open].map(([key, event]) => ({ key, event, time: event.Since, end: event.EndedAt }));
 
 	const periods: EjectionPeriod[] = [];
-	for (const records of Map.groupBy([...recorded, ...present], ({ key }) => key).values()) {
+	for (const records of groupBy([...recorded, ...present], ({ key }) => key).values()) {
 		let current: { readonly event: IncidentEvent; readonly fromMs: number } | undefined;
 		let endedMs = 0;
 		const close = (toMs: number) => {
