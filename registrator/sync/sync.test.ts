@@ -279,6 +279,26 @@ describe("draining and health", () => {
 		expect(entries()).toEqual([]);
 	});
 
+	test.each([
+		["at once", {}, 0],
+		["at once, even if failed containers keep theirs", { deregistration: "on-success" as const }, 0],
+		["only at its exit without repair", followOnly, 1],
+	])("a container that gets SIGKILL loses its service %s", async (_, options, count) => {
+		const { docker, clock, start, entries } = setUp(options);
+		docker.start("a");
+		await start();
+		docker.signal("a", 9);
+		await clock.advanceAsync(0);
+		expect(entries()).toHaveLength(count);
+
+		docker.die("a");
+		await clock.advanceAsync(0);
+		expect(entries()).toEqual([]);
+		docker.start("a");
+		await clock.advanceAsync(5_000);
+		expect(entries()).toHaveLength(1);
+	});
+
 	test("a container that ignores its stop signal is used again", async () => {
 		// The clock must match Docker's time, because the drain period is measured from it.
 		const clock = new FakeClock(Date.UTC(2026, 10, 21, 15));
