@@ -19,6 +19,7 @@ it.each([
 	["503 for all requests, after their hold", { Responses: 10, ServerErrors: 10 }, {}, [1, 1]],
 	["503 for half of the requests", { Responses: 20, ServerErrors: 10 }, { Responses: 10 }, [2, 1]],
 	["503 while other responses stay open", { Responses: 10, ServerErrors: 10 }, { Responses: 10 }, [2, 1]],
+	["503 while earlier streams end", { Requests: 10, Responses: 510, ServerErrors: 10 }, { Requests: 10 }, [1, 1]],
 	["redirects to a login page", { Responses: 50, ServerErrors: 3 }, { Responses: 5, ServerErrors: 3 }, [5, 0.3]],
 ])("the rates of a route that returns its own %s", (_, backend, instance, rates) => {
 	const meter = new RouteMeter();

@@ -101,9 +101,11 @@ export class RouteMeter {
 		const responses = backendIncrease.counts.Responses - this.#gaveUpSinceReading;
 		this.#gaveUpSinceReading = 0;
 
-		// The backend counts a response only at its end, so open streams could hide the balancer's errors in the total.
+		// The backend counts a response only at its end. Open streams could therefore hide the balancer's errors in the
+		// total, and streams that end could pass for its own responses.
 		const ownErrors = ClientErrors + counts.ServerErrors - servers.counts.ClientErrors - servers.counts.ServerErrors;
-		this.total.ownResponses += Math.max(0, ownErrors, responses - servers.counts.Responses);
+		const notForwarded = counts.Requests - servers.counts.Requests;
+		this.total.ownResponses += Math.max(0, ownErrors, Math.min(responses - servers.counts.Responses, notForwarded));
 		this.total.add(withFailures({ ...backendIncrease, counts: { ...counts, ClientErrors } }, lateFailures));
 	}
 }
