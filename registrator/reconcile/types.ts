@@ -147,6 +147,11 @@ export interface Reconciler {
 	 */
 	recordSignal(containerId: string, signal: number, timeMs: number): void;
 	/**
+	 * Handles SIGKILL, after which this run of the container has no services. The die event would be too late, because
+	 * Docker removes the network before it, and a proxy that connects in between gets no reply.
+	 */
+	recordKill(containerId: string, timeMs: number): void;
+	/**
 	 * Reports that Compose is about to stop the container whose ID begins with `idPrefix`. If the container has routes,
 	 * it starts draining now. Waiting for the stop signal would lose requests, because the container might close its
 	 * connections before the balancer has been updated.

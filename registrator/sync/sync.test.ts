@@ -288,8 +288,11 @@ describe("draining and health", () => {
 		docker.start("a");
 		await start();
 		docker.signal("a", 9);
-		await clock.advanceAsync(0);
-		expect(entries()).toHaveLength(count);
+		// A large process needs a while to exit, and Docker lists it as running meanwhile.
+		for (const waitMs of [0, 20_000]) {
+			await clock.advanceAsync(waitMs);
+			expect(entries()).toHaveLength(count);
+		}
 
 		docker.die("a");
 		await clock.advanceAsync(0);
