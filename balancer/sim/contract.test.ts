@@ -111,6 +111,8 @@ function commands({ map, certificateList: list, certificates }: Paths, pem: stri
 		...["set server route_2/c weight 3", "set server route_2/c addr 127.0.0.1 port 5", "show servers state"],
 		...["del server route_2/c", "set server route_2/c state maint", "del server route_2/c"],
 		...["set server route_2/c state maint", "set server missing/c state maint"],
+		["route_2/c", "route_2/b", "missing/c", "route_2/b"].map((name) => `set server ${name} state maint`).join("; "),
+		"set server route_2/b state ready",
 		...[`add map ${map} http://blog/ route_2`, `set map ${map} http://blog/ unavailable`, `show map ${map}`],
 		...[`del map ${map} http://blog/`, `del map ${map} http://blog/`, `set map ${map} http://blog/ route_2`],
 		...[set(b), add, `new ssl cert ${b}`, `new ssl cert ${b}`, add, set(b), set(b), set(a), `commit ssl cert ${a}`],
@@ -125,7 +127,7 @@ function interpretReply(command: string, reply: string): unknown {
 	if (command === "show info") return parseInfo(reply).stopping;
 	if (command === "show backend") return parseBackends(reply);
 	if (command.startsWith("show map")) return reply.replace(/^0x\w+/gm, "");
-	if (command.startsWith("show ssl")) return reply;
+	if (command.startsWith("show ssl") || command.includes("; ")) return reply;
 	if (command.includes(" addr ")) return /^IP changed|^no need to change the addr|^port changed/.test(reply);
 	if (!reply.startsWith("1\n"))
 		return [reply.split(/\s/, 3).join(" ").replace(/[.]+$/, ""), reply.includes("Success!")];

@@ -23,7 +23,7 @@ function attachedFence(isCluster = false) {
 		const rows = haproxy.containers.map(
 			({ id, address }) => `1 route_1 1 ${id}.0123abcd ${address} 2 ${Number(disabled.has(id))} ${"0 ".repeat(11)}80\n`,
 		);
-		return command === "show servers state" ? `1\n${rows.join("")}\n` : "\n";
+		return command === "show servers state" ? `1\n${rows.join("")}\n` : "\n".repeat(command.split("; ").length);
 	};
 	const log = vi.fn();
 	const fence = new Fence({ clock, isCluster, sendCommand, previousWorkers: async () => [], stopServing, log });

@@ -80,6 +80,32 @@ test("the server of a new owner is disabled once that owner has gone too", async
 	expect(haproxy.changes).toEqual([disabling("named-otherwise")]);
 });
 
+test("disables the servers of a container together, in lines that HAProxy accepts", async () => {
+	const names = Array.from({ length: 30 }, (_, at) => `${"x".repeat(600)}${at}`);
+	const { clock, stale, haproxy } = start(...names.map((name) => row(name)));
+	stale.release(endpoint, "shop");
+	haproxy.reply = "\n".repeat(23);
+
+	await clock.advanceAsync(0);
+	expect(haproxy.changes).toEqual([names.slice(0, 23), names.slice(23)].map((line) => line.map(disabling).join("; ")));
+});
+
+test.each([
+	["\n\n", true],
+	["No such server.\n\n\n", true],
+	["\nNo such backend.\n\n", true],
+	["\n", false],
+	["No such server.\n\n", false],
+	["\nPermission denied\n\n", false],
+])("the reply %j confirms that two servers are disabled: %s", async (reply, isConfirmed) => {
+	const { clock, stale, haproxy } = start(row("link"), row("shop.0123abcd"));
+	haproxy.reply = reply;
+	stale.release(endpoint, "shop");
+
+	await clock.advanceAsync(0);
+	expect(stale.forgetDisabled()).toBe(isConfirmed);
+});
+
 test("polls four times a second, and immediately after another release", async () => {
 	const { clock, stale, haproxy } = start();
 	stale.release(endpoint, "shop");

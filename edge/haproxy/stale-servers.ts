@@ -1,8 +1,8 @@
 import { Backoff } from "../../lib/async/backoff.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
-import { isNotListening } from "../../lib/haproxy/index.ts";
-import { readServerRows, sendExpecting } from "./server-rows.ts";
+import { commandBytesMax, isNotListening } from "../../lib/haproxy/index.ts";
+import { readServerRows, type ServerRow, sendExpecting } from "./server-rows.ts";
 
 /** The interval between polls. Docker needs about this long to start another container at a released address. */
 const pollMs = 250;
@@ -151,11 +151,11 @@ export class StaleServers {
 		const pending = [...this.#releases.values()];
 
 		const { rows, bytes } = await readServerRows(send);
-		for (const { backend, server, endpoint, isDisabled } of rows) {
-			if (isDisabled || !this.#isStale(endpoint, server)) continue;
-
-			// "No such server" is fine, because the balancer may have removed the server meanwhile.
-			await sendExpecting(send, `set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
+		for (let left = rows; ; ) {
+			// The balancer may enable a server for a new owner while an earlier line is being sent.
+			left = left.filter(({ server, endpoint, isDisabled }) => !isDisabled && this.#isStale(endpoint, server));
+			if (left.length === 0) break;
+			left = left.slice(await disableFirst(left, send));
 		}
 
 		for (const release of pending) release.wasDisabled = true;
@@ -172,4 +172,24 @@ export class StaleServers {
 			(id) => server.startsWith(id) && serverNameSuffix.test(server.slice(id.length)),
 		);
 	}
+}
+
+/**
+ * Disables as many of the servers as fit into one line, and returns their number. With a line for each, a busy machine
+ * would keep sending requests to a container's second server for tens of milliseconds.
+ */
+async function disableFirst(servers: readonly ServerRow[], send: (line: string) => Promise<string>): Promise<number> {
+	const commands: string[] = [];
+	let bytes = 0;
+	for (const { backend, server } of servers) {
+		const command = `set server ${backend}/${server} state maint`;
+		bytes += Buffer.byteLength(`${command}; `);
+		if (bytes > commandBytesMax && commands.length > 0) break;
+		commands.push(command);
+	}
+
+	// "No such server" is fine, because the balancer may have removed the server meanwhile.
+	const confirmations = new RegExp(`^(?:(?:No such (?:server|backend).*\\n)?\\n){${commands.length}}`);
+	await sendExpecting(send, commands.join("; "), confirmations);
+	return commands.length;
 }

@@ -87,8 +87,13 @@ export class Worker {
 		return this.map.get(longest);
 	}
 
-	/** Executes a command of the Runtime API, and returns the whole reply. */
-	execute(command: string): string {
+	/** Executes a line of the Runtime API, and returns the whole reply. */
+	execute(line: string): string {
+		const commands = line.includes("\n") ? [line] : line.split("; ");
+		return commands.map((command) => this.#executeCommand(command)).join("");
+	}
+
+	#executeCommand(command: string): string {
 		const [verb, subject, argument = "-1"] = command.split(" ", 3);
 
 		if (subject === "map") return this.#executeForMap(command);
@@ -96,7 +101,7 @@ export class Worker {
 		if (subject === "stat") return this.#counters(argument);
 		if (subject === "sess") return this.#sessions();
 		if (subject === "session") return this.#shutDown(argument);
-		if (verb === "experimental-mode") return "\n\n";
+		if (verb === "experimental-mode" || subject === "var") return "\n";
 
 		this.#servers.uptimeS = Math.floor((this.#clock.monotonicMs() - this.#startedMs) / 1000);
 		return this.#servers.ask(command);
