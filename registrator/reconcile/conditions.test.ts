@@ -148,6 +148,39 @@ describe("draining", () => {
 	});
 });
 
+describe("SIGKILL", () => {
+	test.each([
+		["removes the service", "a", 2000, ["-"]],
+		["is ignored if it was sent to the run before", "a", 999, []],
+		["is ignored if it was sent to another container", "b", 2000, []],
+	])("%s", (_, id, timeMs, operations) => {
+		const reconciler = running();
+		reconciler.recordKill(id, timeMs);
+		expect(settle(reconciler)).toEqual(operations);
+	});
+
+	test("leaves the service that a failed container has kept", () => {
+		const reconciler = running();
+		reconciler.recordDeath("a", 2000, true);
+		reconciler.recordKill("a", 3000);
+		expect(settle(reconciler)).toEqual([]);
+	});
+
+	test.each([
+		["stays in effect while Docker shows the same run", 1000, []],
+		["ends with a restart whose events were lost", 4000, ["+"]],
+	])("%s", (_, startedAtMs, operations) => {
+		const reconciler = running();
+		reconciler.recordKill("a", 2000);
+		settle(reconciler);
+
+		const listed = [{ id: "a", name: "a", state: "running" as const, digest: "other" }];
+		const inspections = reconciler.dockerListed(reconciler.beginListing(), listed, { missedEvents: true });
+		for (const inspection of inspections) reconciler.recordInspection(inspection, response(startedAtMs));
+		expect([inspections.length, settle(reconciler)]).toEqual([1, operations]);
+	});
+});
+
 describe("health", () => {
 	const inspected = (reconciler: Reconciler, health: ServiceHealth) => {
 		const inspection = reconciler.changed("a");
