@@ -28,17 +28,17 @@ function start(failures = 0, isCluster = false, streams = usualStreams, adminSta
 
 		const dump = ([backend, server, state]: string[], at: number) =>
 			`0x${at}:\n  backend=${backend}\n  server=${server}\n  scb=0x1 state=${state}\n`;
-		return streams.map((stream, at) => dump(stream.split(/[/ ]/), at)).join("");
+		return streams.map((stream, at) => (list.includes(stream) ? "" : dump(stream.split(/[/ ]/), at))).join("");
 	};
 
 	const log = vi.fn();
-	const previousWorkers = async () => [worker(ended.previous)];
+	const previousWorkers = vi.fn(async () => [worker(ended.previous)]);
 	const fence = new ReusedAddresses(
 		{ clock, isCluster, sendCommand: worker(ended.current), previousWorkers, log },
 		async () => {},
 	);
 	fence.containersChanged({ services: [shop], callers: [running("shop-1")] });
-	return { clock, fence, ended, log };
+	return { clock, fence, ended, log, previousWorkers };
 }
 
 const all = {
@@ -149,6 +149,14 @@ test.each([
 	fence.containersChanged({ services: [], callers: [running("stranger")] });
 	await clock.advanceAsync(0);
 	expect(ended).toEqual(expected);
+});
+
+test("finds a worker that a reload replaces before the current one is swept", async () => {
+	const { clock, fence, ended, previousWorkers } = start();
+	previousWorkers.mockResolvedValueOnce([]);
+	fence.containersChanged({ services: [], callers: [running("stranger")] });
+	await clock.advanceAsync(0);
+	expect(ended).toEqual(all);
 });
 
 test("ends nothing if one of several services at the address has the same routes", async () => {

@@ -134,8 +134,16 @@ export class ReusedAddresses {
 
 		// Sweeps must not overlap, because HAProxy gives the pointer of a stream that one has ended to another request.
 		const sweeps = this.#sweeps;
-		sweeps.current = sweeps.current.then(() => this.#whenDisabled(endpoints)).then(() => this.#retry(endInCurrent));
-		sweeps.previous = sweeps.previous.then(() => this.#retry(endInPrevious));
+		const sweepPrevious = () => {
+			sweeps.previous = sweeps.previous.then(() => this.#retry(endInPrevious));
+		};
+		sweepPrevious();
+		sweeps.current = sweeps.current.then(async () => {
+			await this.#whenDisabled(endpoints);
+			await this.#retry(endInCurrent);
+			// A reload may have replaced the worker since the previous ones were listed.
+			sweepPrevious();
+		});
 	}
 
 	/** Repeats `end` until it succeeds, because a reload can cut off a command, and logs the result. */
