@@ -19,6 +19,8 @@ function echoMessages({ headers }, socket) {
 	socket.write(
 		`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
 	);
+	// Node leaves an upgraded connection half open, and a deployment would wait for it.
+	socket.on("end", () => socket.end());
 	socket.on("error", console.error).on("data", (frame) => {
 		const message = frame.subarray(6).map((byte, at) => byte ^ frame[2 + (at % 4)]);
 		socket.write(Buffer.from([frame[0], message.length, ...message]));
