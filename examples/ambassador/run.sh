@@ -27,5 +27,7 @@ step "It recovers, and the other one is killed without notice: no request fails.
 curl -sSf -X PUT "http://$HOST:9001/mend" >/dev/null
 eventually "both answer" '[ "$(answers | grep -c .)" = 2 ]'
 kill -9 "$second"
+# Until the process has exited, its port still accepts connections.
+wait "$second" 2>/dev/null || true
 answers
 equal "$(answers)" "web-1: 8"
