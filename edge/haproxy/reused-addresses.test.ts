@@ -14,7 +14,10 @@ const shop = container("Shop-1", "shop.test");
 const running = (name: string, address = "10.0.0.2") => ({ name, project: "", services: [], addresses: [address] });
 
 const usualStreams = ["route_1/a CON", "route_1/a TAR", "route_1/a EST", "route_1/b CON", "link_tcp/a TAR"];
-const servers = ["route_1 1 a 10.0.0.2", "route_1 2 b 10.0.0.3", "link_tcp 1 a 10.0.0.2", "by_name 1 a 10.0.0.2"];
+const servers = [
+	...["route_1", "link_tcp", "link_http", "by_name"].map((backend) => `${backend} 1 a 10.0.0.2`),
+	"route_1 2 b 10.0.0.3",
+];
 
 function start(failures = 0, isCluster = false, streams = usualStreams, adminState = 0) {
 	const clock = new FakeClock();
@@ -26,8 +29,8 @@ function start(failures = 0, isCluster = false, streams = usualStreams, adminSta
 		for (const [pointer] of command.matchAll(/0x\d/g)) list.push(streams[Number(pointer)]);
 		if (command !== "show sess all") return "\n";
 
-		const dump = ([backend, server, state]: string[], at: number) =>
-			`0x${at}:\n  backend=${backend}\n  server=${server}\n  scb=0x1 state=${state}\n`;
+		const dump = ([backend, server, state, nice = "0"]: string[], at: number) =>
+			`0x${at}:\n  backend=${backend}\n  server=${server}\n  task=0x1 (state=0x00 nice=${nice})\n  scb=0x1 state=${state}\n`;
 		return streams.map((stream, at) => (list.includes(stream) ? "" : dump(stream.split(/[/ ]/), at))).join("");
 	};
 
@@ -93,7 +96,10 @@ test.each([
 
 test.each([
 	["a route on a single machine", false, "route_1/a CON", false],
-	["a route in a cluster", true, "route_1/a CON", true],
+	["a route in a cluster", true, "route_1/a CON", false],
+	["a request from the link", true, "link_http/a CON", false],
+	["an upload from the link", true, "link_http/a CON 1", true],
+	["a TCP connection from the link", true, "link_tcp/a CON", true],
 	["a service that is served by its name", false, "by_name/a CON", true],
 ])(
 	"an attempt of %s (cluster: %s, %s) ends before another container starts: %s",
@@ -112,28 +118,37 @@ test.each([
 );
 
 test.each([
-	[false, []],
-	[true, ["route_1/a CON"]],
-])("if a previous worker has disabled the server (cluster: %s), it ends %j", async (isCluster, expected) => {
-	const { clock, fence, ended } = start(0, isCluster, ["route_1/a CON", "route_1/a TAR"], 1);
+	["route_1/a TAR", false],
+	["link_http/a TAR", false],
+	["link_http/a TAR 1", true],
+])("between two attempts, %s ends once a stranger has the address: %s", async (stream, ends) => {
+	const { clock, fence, ended } = start(0, true, [stream]);
 	fence.containersChanged({ services: [], callers: [running("stranger")] });
 	await clock.advanceAsync(0);
-	expect(ended.previous).toEqual(expected);
+	expect(ended.current).toEqual(ends ? [stream] : []);
+});
+
+test("a previous worker that has disabled the server keeps the same requests as the current one", async () => {
+	const { clock, fence, ended } = start(0, true, usualStreams, 1);
+	fence.containersChanged({ services: [], callers: [running("stranger")] });
+	await clock.advanceAsync(0);
+	expect(ended).toEqual({ current: all.current, previous: all.current });
 });
 
 test.each([
-	["crashes in a cluster", "passing", true, ["route_1/a CON"]],
+	["crashes in a cluster", "passing", true, ["link_tcp/a CON"]],
 	["crashes on a single machine", "passing", false, []],
 	["stops in an orderly way", "maintenance", true, []],
 ] as const)(
 	"if a container %s (%s, cluster: %s), these attempts end immediately: %j",
 	async (_, status, isCluster, attempts) => {
-		const { clock, fence, ended } = start(0, isCluster);
+		const streams = ["route_1/a CON", "link_tcp/a CON", "link_tcp/a TAR"];
+		const { clock, fence, ended } = start(0, isCluster, streams);
 		for (const services of [[{ ...shop, status }], [], []]) fence.containersChanged({ services });
 
 		await clock.advanceAsync(0);
 		// A previous worker would also try the server again, because it has not disabled it.
-		expect(ended).toEqual({ current: attempts, previous: attempts.length > 0 ? all.previous : [] });
+		expect(ended).toEqual({ current: attempts, previous: attempts.length > 0 ? streams : [] });
 	},
 );
 

@@ -13,12 +13,18 @@ import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { readServerRows } from "./server-rows.ts";
 
 type SendCommand = (command: string) => Promise<string>;
-/** Decides about a connecting request, from whether it is in an attempt, and whether its server is disabled. */
-type Ends = (request: {
+
+/** A request that is connecting to a container that has gone. */
+interface Connecting {
 	readonly backend: string;
+	/** False between two attempts. */
 	readonly isAttempting: boolean;
+	/** Whether its server is disabled. */
 	readonly isDisabled: boolean;
-}) => boolean;
+	/** Whether link.ctmpl has marked it as an upload, which cannot be handed back to the other machine. */
+	readonly isUpload: boolean;
+}
+type Ends = (request: Connecting) => boolean;
 type WhenDisabled = (endpoints: ReadonlySet<string>) => Promise<void>;
 
 /** No request retries a server for longer than this after its container has gone, because the hold time is limited. */
@@ -36,7 +42,7 @@ const timeoutMs = 2_000;
 
 export interface ReusedAddressesDependencies {
 	readonly clock: Clock;
-	/** In a cluster, a connection attempt lasts four seconds instead of one. */
+	/** Whether requests also arrive through the mTLS link. */
 	readonly isCluster: boolean;
 	/** Sends a command to the current worker. Errors: those of `HaproxyClient`. */
 	readonly sendCommand: (command: string, timeoutMs: number) => Promise<string>;
@@ -49,10 +55,9 @@ export interface ReusedAddressesDependencies {
  * Ends the requests that are still connecting to a container that has gone, because Docker gives its address to the
  * next container. Disabling the server does not stop them, because the kernel keeps repeating the SYN.
  *
- * HAProxy does not retry a request that was shut down, so this happens immediately only after a crash in a cluster.
- * Otherwise, such attempts end only if another container starts. Those of a single machine's routes are left to time
- * out, which they do before their second SYN, and are then retried. Requests that have reached a container are never
- * affected.
+ * HAProxy does not retry a request that was shut down, so most are left to time out, which they do before their second
+ * SYN, and are then retried elsewhere. The others end when another container starts, or immediately after a crash in a
+ * cluster. Requests that have reached a container are never affected.
  */
 export class ReusedAddresses {
 	readonly #dependencies: ReusedAddressesDependencies;
@@ -113,15 +118,14 @@ export class ReusedAddresses {
 		this.#closing.abort();
 	}
 
-	/** Ends the attempts that are in progress. With `all`, it also ends the link's requests between two attempts. */
+	/** Ends the attempts that are in progress. With `all`, it also ends those that would begin another. */
 	#endRequests(endpoints: ReadonlySet<string>, scope: "attempts" | "all"): void {
-		const { sendCommand, previousWorkers, isCluster } = this.#dependencies;
+		const { sendCommand, previousWorkers } = this.#dependencies;
 		const sendToCurrent = (command: string) => sendCommand(command, timeoutMs);
-		// Between two attempts, a route's request chooses a server again, and the fence has disabled this one. That does
-		// not help for a request from the mTLS link, which names its server.
-		const timesOutFirst = (backend: string) => !isCluster && backendNumber(backend) !== undefined;
-		const endsInCurrent: Ends = ({ backend, isAttempting }) =>
-			isAttempting ? !timesOutFirst(backend) : scope === "all" && backend.startsWith("link_");
+		const endsInCurrent: Ends = (request) => {
+			if (staysWithServer(request)) return request.isAttempting || scope === "all";
+			return request.isAttempting && !timesOutFirst(request);
+		};
 		// A worker that was replaced before the server was disabled would begin another attempt.
 		const endsInPrevious: Ends = (request) => !request.isDisabled || endsInCurrent(request);
 
@@ -167,6 +171,16 @@ export class ReusedAddresses {
 	}
 }
 
+/** Other requests choose a server again after a failed attempt, and the fence has disabled this one. */
+function staysWithServer({ backend, isUpload }: Connecting): boolean {
+	return backend === "link_tcp" || (backend === "link_http" && isUpload);
+}
+
+/** A service that is served by its name has a longer timeout, during which the kernel repeats the SYN. */
+function timesOutFirst({ backend }: Connecting): boolean {
+	return backend === "link_http" || backendNumber(backend) !== undefined;
+}
+
 function containerName({ meta }: ContainerService): string | undefined {
 	return meta[containerKey]?.split(":").at(-1)?.toLowerCase();
 }
@@ -189,9 +203,11 @@ async function endConnecting(
 	);
 	if (servers.size === 0) return 0;
 
-	const streams = (await readSessions(send)).filter(({ isConnecting, backend, server, serverState }) => {
+	const streams = (await readSessions(send)).filter((stream) => {
+		const { isConnecting, backend, server, serverState } = stream;
 		const row = servers.get(`${backend}/${server}`);
-		return isConnecting && row && ends({ backend, isAttempting: serverState === "CON", isDisabled: row.isDisabled });
+		if (!isConnecting || row === undefined) return false;
+		return ends({ backend, isAttempting: serverState === "CON", isDisabled: row.isDisabled, isUpload: stream.isNiced });
 	});
 
 	const commands = streams.map(({ pointer }) => `shutdown session ${pointer}`);

@@ -108,6 +108,11 @@ export class Session {
 		return Number(this.#require("conn_retries", / conn_retries=(\d+)/));
 	}
 
+	/** Whether `set-nice` has changed its priority. */
+	get isNiced(): boolean {
+		return this.#require("nice", /^ {2}task=.* nice=(-?\d+)/m) !== "0";
+	}
+
 	/** The response's status: -1 at first, and 0 after an interim response. It is undefined unless this is HTTP. */
 	get status(): number | undefined {
 		return this.#isHttp ? Number(this.#require("status", /^ {2}txn=.* status=(-?\d+)/m)) : undefined;

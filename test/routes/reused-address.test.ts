@@ -11,8 +11,8 @@ import type { ContainerService } from "../../protocol/catalog/container-instance
 import { useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";
 
-// In a cluster, a connection attempt lasts four seconds, during which the kernel repeats its SYN.
-const { m1, network } = useMachines();
+// The containers run on m1. Visitors who enter at m2 reach them through the mTLS link.
+const { m1, m2, network } = useMachines();
 const host = `${network}.2`;
 
 const sendCommand = (command: string) =>
@@ -52,8 +52,9 @@ async function startCrashingContainer(name: string) {
 	return { Port, crash, freeAddress };
 }
 
-async function sendOrder(name: string) {
-	const ask = m1.balancer.ask(`http://${name}.test/`, { method: "POST", body: "order" });
+/** Sends a POST, and waits until m1 is connecting to the container. */
+async function sendOrder(name: string, entrance = m1, body = "order") {
+	const ask = entrance.balancer.ask(`http://${name}.test/`, { method: "POST", body });
 	const status = ask.then(
 		(response) => response.status,
 		() => "closed",
@@ -64,36 +65,61 @@ async function sendOrder(name: string) {
 	return { status };
 }
 
-test.each(["current", "previous"])(
-	"a request that the %s worker is connecting does not reach the next owner of a crashed container's address",
-	async (name) => {
-		const log = vi.fn();
-		const [report, container] = [startFence(log), await startCrashingContainer(name)];
+test.each([
+	["its own machine", "local", m1],
+	["another machine", "linked", m2],
+])(
+	"a request from %s that is connecting to a crashed container is retried at another one",
+	async (_, name, entrance) => {
+		const [report, container] = [startFence(), await startCrashingContainer(name)];
+		await entrance.balancer.until(`http://${name}.test/`, 200);
 		report();
 		container.crash();
-		const { status } = await sendOrder(name);
+		const { status } = await sendOrder(name, entrance);
 
-		if (name === "previous") {
-			const reloads = await m1.balancer.reloads();
-			const labels = { route: "http://packed.test", route_compress: "true" };
-			await m1.run("packed", { Address: `${network}.3`, Port: 1 }, labels);
-			await expect.poll(() => m1.balancer.reloads()).toBeGreaterThan(reloads);
-		}
-
-		await m1.remove(name);
+		const replica = await startApplication(`${network}.3`, "replica");
+		onTestFinished(() => replica.close());
+		m1.services.delete(name);
 		report();
-		// This test could take the address much sooner than Docker starts a container, so it lets the fence finish.
-		await expect.poll(() => log).toHaveBeenCalled();
-
-		const arrivals: unknown[] = [];
-		const nextOwner = createServer(({ method }, response) => response.end(String(arrivals.push(method))));
-		onTestFinished(() => void nextOwner.close());
-		await container.freeAddress();
-		await once(nextOwner.listen(container.Port, host), "listening");
-
-		expect([await status, arrivals]).toEqual(["closed", []]);
+		report(stranger);
+		await m1.run(`${name}/replica`, replica, { route: `http://${name}.test` });
+		await m1.remove(name);
+		expect([await status, replica.posts]).toEqual([200, ["order"]]);
 	},
 );
+
+test.each([
+	["a request in a previous worker", "previous", m1, "order"],
+	["an upload from another machine", "upload", m2, "x".repeat(100_000)],
+])("%s, which would try again, does not reach the next owner of the address", async (_, name, entrance, body) => {
+	const log = vi.fn();
+	const [report, container] = [startFence(log), await startCrashingContainer(name)];
+	await entrance.balancer.until(`http://${name}.test/`, 200);
+	report();
+	container.crash();
+	const { status } = await sendOrder(name, entrance, body);
+
+	if (name === "previous") {
+		const reloads = await m1.balancer.reloads();
+		const labels = { route: "http://packed.test", route_compress: "true" };
+		await m1.run("packed", { Address: `${network}.3`, Port: 1 }, labels);
+		await expect.poll(() => m1.balancer.reloads()).toBeGreaterThan(reloads);
+	}
+
+	m1.services.delete(name);
+	report();
+	// This test could take the address much sooner than Docker starts a container, so it lets the fence finish.
+	await expect.poll(() => log).toHaveBeenCalled();
+	await m1.remove(name);
+
+	const arrivals: unknown[] = [];
+	const nextOwner = createServer(({ method }, response) => response.end(String(arrivals.push(method))));
+	onTestFinished(() => void nextOwner.close());
+	await container.freeAddress();
+	await once(nextOwner.listen(container.Port, host), "listening");
+
+	expect([await status, arrivals]).toEqual([expect.toBeOneOf(["closed", 502]), []]);
+});
 
 test("a request that is connecting to a container that stops in an orderly way is retried at its successor", async () => {
 	const [report, container] = [startFence(), await startCrashingContainer("shop")];
