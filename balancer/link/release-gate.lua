@@ -5,8 +5,8 @@
 release_gate = {}
 
 local connecting_max = 32
--- This is the connect timeout. No rule runs if an attempt fails or its client leaves, so a place must expire.
-local connect_ms_max = 1000
+-- This is the longest connect timeout. No rule runs if an attempt fails or its client leaves, so a place must expire.
+local connect_ms_max = 4000
 -- A request is handed back every second for as long as its instance does not listen. hold.ctmpl has the same figure.
 local refusal_ms_max = 2000
 

@@ -4,7 +4,7 @@ import { readSessions } from "../../lib/haproxy/index.ts";
 const pollMs = 50;
 /** The balancer at the other end of the mTLS link hands an undelivered request back within this time. */
 const handBackMs = 2_500;
-/** No connection attempt lasts longer. In a template that was ejected from 0.9.0, it can take four seconds. */
+/** A connection attempt in a cluster can take four seconds. */
 const attemptMsMax = 5_000;
 
 /** A request or TCP connection that has passed its backend's rules, and may still be sent to another server. */

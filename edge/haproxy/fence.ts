@@ -44,7 +44,7 @@ export class Fence {
 	#owned: ReadonlyMap<string, { readonly id: string; readonly endpoint: string }> = new Map();
 	/** Disables the servers at endpoints that HAProxy may still use for a previous owner. */
 	readonly #stale: StaleServers;
-	/** Ends the requests that are still connecting to an address when another container gets it. */
+	/** Ends the requests that would connect to an address again when another container gets it. */
 	readonly #reused: ReusedAddresses;
 	/** Kills the balancer. Set only while a balancer controls HAProxy. */
 	#killBalancer: (() => void) | undefined;

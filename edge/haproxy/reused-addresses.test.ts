@@ -29,8 +29,11 @@ function start(failures = 0, isCluster = false, streams = usualStreams, adminSta
 		for (const [pointer] of command.matchAll(/0x\d/g)) list.push(streams[Number(pointer)]);
 		if (command !== "show sess all") return "\n";
 
-		const dump = ([backend, server, state, nice = "0"]: string[], at: number) =>
-			`0x${at}:\n  backend=${backend}\n  server=${server}\n  task=0x1 (state=0x00 nice=${nice})\n  scb=0x1 state=${state}\n`;
+		const dump = ([backend, server, state, note]: string[], at: number) =>
+			[
+				`0x${at}:\n  conn_retries=0, conn_exp=${note === "slow" ? "3s" : "0s"}\n  backend=${backend}\n  server=${server}`,
+				`  task=0x1 (state=0x00 nice=${Number(note === "upload")})\n  scb=0x1 state=${state}\n`,
+			].join("\n");
 		return streams.map((stream, at) => (list.includes(stream) ? "" : dump(stream.split(/[/ ]/), at))).join("");
 	};
 
@@ -97,10 +100,11 @@ test.each([
 test.each([
 	["a route on a single machine", false, "route_1/a CON", false],
 	["a route in a cluster", true, "route_1/a CON", false],
+	["a route with a longer timeout", true, "route_1/a CON slow", true],
 	["a request from the link", true, "link_http/a CON", false],
-	["an upload from the link", true, "link_http/a CON 1", true],
+	["an upload from the link", true, "link_http/a CON upload", true],
 	["a TCP connection from the link", true, "link_tcp/a CON", true],
-	["a service that is served by its name", false, "by_name/a CON", true],
+	["a service that is served by its name", false, "by_name/a CON slow", true],
 ])(
 	"an attempt of %s (cluster: %s, %s) ends before another container starts: %s",
 	async (_, isCluster, stream, ends) => {
@@ -120,7 +124,7 @@ test.each([
 test.each([
 	["route_1/a TAR", false],
 	["link_http/a TAR", false],
-	["link_http/a TAR 1", true],
+	["link_http/a TAR upload", true],
 ])("between two attempts, %s ends once a stranger has the address: %s", async (stream, ends) => {
 	const { clock, fence, ended } = start(0, true, [stream]);
 	fence.containersChanged({ services: [], callers: [running("stranger")] });

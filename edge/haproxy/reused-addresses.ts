@@ -9,7 +9,6 @@ import {
 	containerKey,
 	type LocalContainers,
 } from "../../protocol/catalog/container-instances.ts";
-import { backendNumber } from "../../protocol/routes/backend-number.ts";
 import { readServerRows } from "./server-rows.ts";
 
 type SendCommand = (command: string) => Promise<string>;
@@ -19,6 +18,8 @@ interface Connecting {
 	readonly backend: string;
 	/** False between two attempts. */
 	readonly isAttempting: boolean;
+	/** Whether the attempt times out within a second, and so before the kernel repeats its SYN. */
+	readonly timesOutFirst: boolean;
 	/** Whether its server is disabled. */
 	readonly isDisabled: boolean;
 	/** Whether link.ctmpl has marked it as an upload, which cannot be handed back to the other machine. */
@@ -42,7 +43,7 @@ const timeoutMs = 2_000;
 
 export interface ReusedAddressesDependencies {
 	readonly clock: Clock;
-	/** Whether requests also arrive through the mTLS link. */
+	/** In a cluster, requests also arrive through the mTLS link, and some attempts last four seconds. */
 	readonly isCluster: boolean;
 	/** Sends a command to the current worker. Errors: those of `HaproxyClient`. */
 	readonly sendCommand: (command: string, timeoutMs: number) => Promise<string>;
@@ -124,7 +125,7 @@ export class ReusedAddresses {
 		const sendToCurrent = (command: string) => sendCommand(command, timeoutMs);
 		const endsInCurrent: Ends = (request) => {
 			if (staysWithServer(request)) return request.isAttempting || scope === "all";
-			return request.isAttempting && !timesOutFirst(request);
+			return request.isAttempting && !request.timesOutFirst;
 		};
 		// A worker that was replaced before the server was disabled would begin another attempt.
 		const endsInPrevious: Ends = (request) => !request.isDisabled || endsInCurrent(request);
@@ -171,14 +172,9 @@ export class ReusedAddresses {
 	}
 }
 
-/** Other requests choose a server again after a failed attempt, and the fence has disabled this one. */
+/** These requests name their server, and may already have chosen it for the next attempt. Others choose again. */
 function staysWithServer({ backend, isUpload }: Connecting): boolean {
 	return backend === "link_tcp" || (backend === "link_http" && isUpload);
-}
-
-/** A service that is served by its name has a longer timeout, during which the kernel repeats the SYN. */
-function timesOutFirst({ backend }: Connecting): boolean {
-	return backend === "link_http" || backendNumber(backend) !== undefined;
 }
 
 function containerName({ meta }: ContainerService): string | undefined {
@@ -207,7 +203,9 @@ async function endConnecting(
 		const { isConnecting, backend, server, serverState } = stream;
 		const row = servers.get(`${backend}/${server}`);
 		if (!isConnecting || row === undefined) return false;
-		return ends({ backend, isAttempting: serverState === "CON", isDisabled: row.isDisabled, isUpload: stream.isNiced });
+
+		const [isAttempting, timesOutFirst] = [serverState === "CON", !stream.canConnectForASecond];
+		return ends({ backend, isAttempting, timesOutFirst, isDisabled: row.isDisabled, isUpload: stream.isNiced });
 	});
 
 	const commands = streams.map(({ pointer }) => `shutdown session ${pointer}`);

@@ -1,7 +1,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { createServer as createHttpsServer } from "node:https";
+import { type AddressInfo, connect, createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Fence } from "../../edge/haproxy/fence.ts";
@@ -9,7 +10,7 @@ import { HaproxyMaster, nodeHaproxyClient, readSessions } from "../../lib/haprox
 import { nodeClock } from "../../lib/node/index.ts";
 import type { ContainerService } from "../../protocol/catalog/container-instances.ts";
 import { useMachines } from "./machines.ts";
-import { startApplication } from "./support.ts";
+import { startApplication, writeCertificate } from "./support.ts";
 
 // The containers run on m1. Visitors who enter at m2 reach them through the mTLS link.
 const { m1, m2, network } = useMachines();
@@ -30,15 +31,25 @@ function startFence(log = () => {}) {
 	return (...callers: (typeof stranger)[]) => fence.containersChanged([...m1.services.values()], callers);
 }
 
+function createKeyPair() {
+	const { cert, key } = writeCertificate(join(m1.dir, "instance"), ["instance.test"]);
+	return { cert, key };
+}
+
 /** Starts a container. Its `crash` makes the address drop all packets, by filling the backlog of a frozen process. */
-async function startCrashingContainer(name: string) {
-	const script = `const server = require("http").createServer((_, response) => response.setHeader("connection", "close").end());
+async function startCrashingContainer(name: string, protocol = "http") {
+	const script = `const respond = (_, response) => response.setHeader("connection", "close").end();
+		const server = require("${protocol}").createServer(JSON.parse(process.env.KEY_PAIR), respond);
 		server.listen({ host: "${host}", port: 0, backlog: 1 }, () => console.log(String(server.address().port)));`;
-	const child = spawn(process.execPath, ["-e", script]);
+	const child = spawn(process.execPath, ["-e", script], { env: { KEY_PAIR: JSON.stringify(createKeyPair()) } });
 	onTestFinished(() => void child.kill("SIGKILL"));
 	const Port = Number(String(await once(child.stdout, "data")));
 
-	await m1.run(name, { Address: host, Port }, { route: `http://${name}.test`, route_probe: "false" });
+	await m1.run(
+		name,
+		{ Address: host, Port },
+		{ route: `http://${name}.test`, route_probe: "false", route_protocol: protocol },
+	);
 	await m1.balancer.until(`http://${name}.test/`, 200);
 
 	const crash = () => {
@@ -90,10 +101,11 @@ test.each([
 
 test.each([
 	["a request in a previous worker", "previous", m1, "order"],
+	["an attempt that may last four seconds", "https", m1, "order"],
 	["an upload from another machine", "upload", m2, "x".repeat(100_000)],
 ])("%s, which would try again, does not reach the next owner of the address", async (_, name, entrance, body) => {
 	const log = vi.fn();
-	const [report, container] = [startFence(log), await startCrashingContainer(name)];
+	const [report, container] = [startFence(log), await startCrashingContainer(name, name === "https" ? name : "http")];
 	await entrance.balancer.until(`http://${name}.test/`, 200);
 	report();
 	container.crash();
@@ -119,6 +131,21 @@ test.each([
 	await once(nextOwner.listen(container.Port, host), "listening");
 
 	expect([await status, arrivals]).toEqual([expect.toBeOneOf(["closed", 502]), []]);
+});
+
+test("an instance whose TLS handshake takes longer than a second is still served", async () => {
+	const device = createHttpsServer(createKeyPair(), (_, response) => response.setHeader("connection", "close").end());
+	const slow = createTcpServer({ pauseOnConnect: true }, (socket) => {
+		socket.on("error", () => socket.destroy());
+		setTimeout(() => device.emit("connection", socket), 1_500);
+	});
+	onTestFinished(() => void slow.close());
+	await once(slow.listen(0, host), "listening");
+
+	const labels = { route: "http://device.test", route_protocol: "https", route_probe: "false", route_hold: "1s" };
+	await m1.run("device", { Address: host, Port: (slow.address() as AddressInfo).port }, labels);
+	expect((await m1.balancer.until(labels.route, 200)).status).toBe(200);
+	await m1.remove("device");
 });
 
 test("a request that is connecting to a container that stops in an orderly way is retried at its successor", async () => {
