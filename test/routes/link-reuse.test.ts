@@ -165,8 +165,8 @@ test.each([
 });
 
 /** Serves a route from m2, and removes its instance. Its hold time is longer than any wait of a test. */
-async function vacateRoute(name: string) {
-	const [labels, orders] = [{ route: `http://${name}.test`, route_hold: "5m" }, [] as string[]];
+async function vacateRoute(name: string, options = {}) {
+	const [labels, orders] = [{ route: `http://${name}.test`, route_hold: "5m", ...options }, [] as string[]];
 	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
 	await previous.listen();
 	await m2.run(`${name}/${name}-1`, previous, labels);
@@ -243,7 +243,8 @@ test("neither open requests nor replicas that never listen hold back the request
 });
 
 test("a replica that has left the rotation holds back no requests", async () => {
-	const route = await vacateRoute("left");
+	// A sticky route's attempt lasts long enough for the frozen machine to hand the request back.
+	const route = await vacateRoute("left", { route_sticky: "true" });
 	await route.send(1);
 
 	// A response would open the gate again.

@@ -37,7 +37,8 @@ function createKeyPair() {
 }
 
 /** Starts a container. Its `crash` makes the address drop all packets, by filling the backlog of a frozen process. */
-async function startCrashingContainer(name: string, protocol = "http") {
+async function startCrashingContainer(name: string) {
+	const protocol = name === "https" ? "https" : "http";
 	const script = `const respond = (_, response) => response.setHeader("connection", "close").end();
 		const server = require("${protocol}").createServer(JSON.parse(process.env.KEY_PAIR), respond);
 		server.listen({ host: "${host}", port: 0, backlog: 1 }, () => console.log(String(server.address().port)));`;
@@ -48,7 +49,12 @@ async function startCrashingContainer(name: string, protocol = "http") {
 	await m1.run(
 		name,
 		{ Address: host, Port },
-		{ route: `http://${name}.test`, route_probe: "false", route_protocol: protocol },
+		{
+			route: `http://${name}.test`,
+			route_probe: "false",
+			route_protocol: protocol,
+			route_sticky: String(name === "sticky"),
+		},
 	);
 	await m1.balancer.until(`http://${name}.test/`, 200);
 
@@ -101,11 +107,12 @@ test.each([
 
 test.each([
 	["a request in a previous worker", "previous", m1, "order"],
-	["an attempt that may last four seconds", "https", m1, "order"],
+	["an attempt of four seconds with TLS", "https", m1, "order"],
+	["an attempt of four seconds on a sticky route", "sticky", m1, "order"],
 	["an upload from another machine", "upload", m2, "x".repeat(100_000)],
 ])("%s, which would try again, does not reach the next owner of the address", async (_, name, entrance, body) => {
 	const log = vi.fn();
-	const [report, container] = [startFence(log), await startCrashingContainer(name, name === "https" ? name : "http")];
+	const [report, container] = [startFence(log), await startCrashingContainer(name)];
 	await entrance.balancer.until(`http://${name}.test/`, 200);
 	report();
 	container.crash();
