@@ -181,6 +181,27 @@ describe("SIGKILL", () => {
 	});
 });
 
+describe("the exit of a network's owner", () => {
+	test("removes the service until a listing has inspected it, whatever an earlier inspection has seen", () => {
+		const reconciler = running();
+		const earlier = reconciler.changed("a");
+		reconciler.recordNetworkLoss("a", 2000);
+		if (earlier !== undefined) reconciler.recordInspection(earlier, response(1000));
+		expect(settle(reconciler)).toEqual(["-"]);
+
+		const listed = [{ id: "a", name: "a", state: "running" as const, digest: "same" }];
+		for (const inspection of reconciler.dockerListed(reconciler.beginListing(), listed, { missedEvents: false }))
+			reconciler.recordInspection(inspection, response(1000));
+		expect(settle(reconciler)).toEqual(["+"]);
+	});
+
+	test("does not affect a container that has started since", () => {
+		const reconciler = running();
+		reconciler.recordNetworkLoss("a", 999);
+		expect(settle(reconciler)).toEqual([]);
+	});
+});
+
 describe("health", () => {
 	const inspected = (reconciler: Reconciler, health: ServiceHealth) => {
 		const inspection = reconciler.changed("a");

@@ -152,6 +152,11 @@ export interface Reconciler {
 	 */
 	recordKill(containerId: string, timeMs: number): void;
 	/**
+	 * Handles the exit of the container whose network this one shares. It has no services until the next listing has
+	 * inspected it, because a busy Docker can give the address to another container before it responds to an inspection.
+	 */
+	recordNetworkLoss(containerId: string, timeMs: number): void;
+	/**
 	 * Reports that Compose is about to stop the container whose ID begins with `idPrefix`. If the container has routes,
 	 * it starts draining now. Waiting for the stop signal would lose requests, because the container might close its
 	 * connections before the balancer has been updated.

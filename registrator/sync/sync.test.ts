@@ -524,6 +524,24 @@ test("announces that Docker is missing, also at the start, and that the registry
 	expect(entries()).toHaveLength(1);
 });
 
+test("a container that exits loses its service, even if Docker responds to no inspection", async () => {
+	const { docker, clock, start, entries } = setUp();
+	docker.start("a");
+	await start();
+
+	docker.failing = "inspections";
+	// Docker disconnects a container just before it reports the exit.
+	docker.leaveNetworks("a");
+	docker.die("a");
+	await clock.advanceAsync(0);
+	expect(entries()).toEqual([]);
+
+	docker.failing = "nothing";
+	docker.start("a");
+	await clock.advanceAsync(0);
+	expect(entries()).toHaveLength(1);
+});
+
 describe("a container in the network of another one", () => {
 	async function startBehindVpn() {
 		const world = setUp({ mapServices: createServiceSource(noTags, { ...mapping, internal: true }) });
@@ -544,6 +562,15 @@ describe("a container in the network of another one", () => {
 		docker.start("vpn", { draft: { startedAt: "2026-11-21T16:00:00Z" } });
 		await clock.advanceAsync(15_000);
 		expect(entries()).toEqual(["host:vpn:80@80"]);
+	});
+
+	test("loses its address when the owner stops, even if Docker responds to no inspection", async () => {
+		const { docker, clock, entries } = await startBehindVpn();
+		docker.failing = "inspections";
+		docker.leaveNetworks("vpn");
+		docker.die("vpn");
+		await clock.advanceAsync(0);
+		expect(entries()).toEqual([]);
 	});
 
 	test("loses its address when the owner leaves its network", async () => {
