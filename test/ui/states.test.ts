@@ -26,8 +26,8 @@ const StartedAt = new Date().toISOString();
 let timer: NodeJS.Timeout | undefined;
 
 /** Keeps announcing a tool until the test ends, or announces it again. */
-async function announce(fields: Partial<Announcement>): Promise<void> {
-	const tool = { Name: "disco-template", ID: "1", Host: "edge", Version: "", StartedAt };
+async function announce({ Name = "disco-template", ...fields }: Partial<Announcement>): Promise<void> {
+	const tool = { Name, ID: "1", Host: "edge", Version: "", StartedAt };
 	const send = () => client.consumers.announce({ ...tool, Ready: true, Summary: "", Files: [], ...fields });
 	await send();
 	clearInterval(timer);
