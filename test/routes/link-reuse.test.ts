@@ -363,11 +363,12 @@ test("a POST waits while the other machine's instance leaves its connection atte
 	await m2.run("full", { Address: host, Port }, { route });
 	await m1.balancer.until(route, 200);
 
-	// The kernel drops connection attempts once the stopped application's backlog is full.
+	// The kernel drops connection attempts once the stopped application's backlog is full. A check may take a filler's
+	// place, so the fillers are not awaited. If the POST still found room, it would not be handed back.
 	application.child.kill("SIGSTOP");
 	const fillers = [connect(Port, host), connect(Port, host)];
 	onTestFinished(() => void fillers.map((socket) => socket.destroy()));
-	await Promise.all(fillers.map((socket) => once(socket, "connect")));
+	await Promise.all(fillers.map((socket) => once(socket, "connectionAttempt")));
 
 	const undeliveredBefore = await countUndelivered();
 	const reply = m1.balancer.ask(route, { method: "POST" });
