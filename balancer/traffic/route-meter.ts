@@ -164,3 +164,24 @@ export class BackendMeter {
 		});
 	}
 }
+
+/**
+ * Holds the meters of the last two HAProxy processes. Each process has counters of its own, and for a moment after a
+ * reload either of them may reply.
+ */
+export class ProcessMeters {
+	#processes: { readonly pid: number; readonly meters: Map<string, BackendMeter> }[] = [];
+
+	/** Returns the meter of a backend in a process, and creates it if necessary. */
+	of(pid: number, backend: string): BackendMeter {
+		let process = this.#processes.find((each) => each.pid === pid);
+		if (process === undefined) {
+			process = { pid, meters: new Map() };
+			this.#processes = [...this.#processes.slice(-1), process];
+		}
+
+		const meter = process.meters.get(backend) ?? new BackendMeter();
+		process.meters.set(backend, meter);
+		return meter;
+	}
+}

@@ -8,6 +8,15 @@ import type { Snapshot } from "../proxy/snapshot.ts";
 import { routeWith } from "./testing/simulated-site.ts";
 import { TrafficWatch } from "./watch.ts";
 
+/** Returns an `ask` for a process that replies to `show stat` with these rows. */
+function askProcess(rowsFor: (command: string) => string, getPid = () => 1) {
+	const reply = (command: string) =>
+		command === "show info"
+			? `Version: 3.2.0\nPid: ${getPid()}\nUptime_sec: 0\n\n`
+			: `# pxname,svname,scur,stot\n${rowsFor(command)}\n`;
+	return async (line: string) => line.split("; ").map(reply).join("");
+}
+
 /**
  * Watches routes of two instances for ten seconds, during which each logs a line every 50 ms. Returns the commands
  * sent.
@@ -30,10 +39,10 @@ async function commandsFor(routeCount: number, hasFailed: boolean): Promise<read
 	const driver = {
 		status: () => ({ process: { pid: 1 } }),
 		loadedBackend: (number: number) => `route_${number}`,
-		async ask(command: string) {
+		ask: askProcess((command) => {
 			commands.push(command);
-			return "# pxname,svname,scur,stot\nroute_1,BACKEND,1000,1000\n";
-		},
+			return "route_1,BACKEND,1000,1000\n";
+		}),
 	} as unknown as RouteDriver;
 
 	const [clock, ended] = [new FakeClock(), new AbortController()];
@@ -82,13 +91,12 @@ it("an idle balancer reads the backends only while clients connect or stay conne
 	let readings = 0;
 	const driver = {
 		status: () => ({ process: { pid: 1 } }),
-		async ask(command: string) {
-			const header = "# pxname,svname,scur,stot\n";
+		ask: askProcess((command) => {
 			if (command === frontendCountersCommand)
-				return `${header}http,FRONTEND,${http.open},${http.total}\nlink,FRONTEND,2,${clock.monotonicMs()}\n`;
+				return `http,FRONTEND,${http.open},${http.total}\nlink,FRONTEND,2,${clock.monotonicMs()}\n`;
 			readings++;
-			return header;
-		},
+			return "";
+		}),
 	} as unknown as RouteDriver;
 	const activity = new Activity(clock);
 	const watch = new TrafficWatch({
@@ -130,7 +138,7 @@ function watchRoute(held: readonly number[], vacantSinceMs?: number) {
 	const driver = {
 		status: () => ({ process: { pid: 1 } }),
 		loadedBackend: () => "route_1",
-		ask: async () => `# pxname,svname,scur,stot\nroute_1,BACKEND,1,${++requests}\n`,
+		ask: askProcess(() => `route_1,BACKEND,1,${++requests}\n`),
 	} as unknown as RouteDriver;
 	const watch = new TrafficWatch({
 		snapshot: () => ({ backends, table: { routes }, held: new Set(held) }) as unknown as Snapshot,
@@ -147,8 +155,30 @@ function watchRoute(held: readonly number[], vacantSinceMs?: number) {
 		ended.abort();
 		return running;
 	});
-	return { watch, clock, routes, backends, key: route.key };
+	return { watch, clock, driver, route, routes, backends, key: route.key };
 }
+
+// Each reading has the process that the driver knows, the one that replies, and the requests that this one has counted.
+it.each([
+	{ when: "the driver finds the new process first", readings: ["1 1 5", "2 2 7", "2 2 8"], total: 13 },
+	{ when: "the new process replies before it is found", readings: ["1 1 5", "1 2 1", "2 2 1"], total: 6 },
+	{ when: "the new process has overtaken the old one", readings: ["1 1 5", "1 2 7", "2 2 8"], total: 13 },
+	{ when: "the old process replies once more", readings: ["1 1 5", "2 2 1", "2 1 6", "2 2 2", "3 3 4"], total: 12 },
+])("a reload counts each request once if $when", async ({ readings, total }) => {
+	const { watch, driver, route } = watchRoute([]);
+
+	let counted: number | undefined;
+	for (const reading of readings) {
+		const [known, replying = 0, requests] = reading.split(" ").map(Number);
+		const ask = askProcess(
+			() => `route_1,BACKEND,0,${requests}\n`,
+			() => replying,
+		);
+		Object.assign(driver, { status: () => ({ process: { pid: known } }), ask });
+		counted = (await watch.read(route))?.meter.total.total.counts.Requests;
+	}
+	expect(counted).toBe(total);
+});
 
 it.each([
 	{ held: [], isReported: true },

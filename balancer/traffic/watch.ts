@@ -12,7 +12,8 @@ import {
 	type Counters,
 	countersCommand,
 	frontendCountersCommand,
-	parseCounters,
+	type Reading,
+	takeReading,
 } from "../../template/haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type Ejected, serverNameSuffix } from "../proxy/ejected-servers.ts";
@@ -25,7 +26,7 @@ import { RequestedProbes } from "./probes/requested-probes.ts";
 import type { SendProbe } from "./probes/send.ts";
 import { closedConnections } from "./quiet.ts";
 import type { RouteProblem } from "./route-failure.ts";
-import { BackendMeter } from "./route-meter.ts";
+import { ProcessMeters } from "./route-meter.ts";
 import { type RequestSample, type RouteEvent, RouteWatch } from "./route-watch.ts";
 import type { Symptom } from "./symptom.ts";
 import { noTraffic } from "./tally.ts";
@@ -41,7 +42,7 @@ export function regularReadingMs(snapshot: Snapshot | undefined): number {
 	return Math.max(3_000, 3 * (snapshot?.backends.size ?? 0));
 }
 
-type QueryCounters = (command: string) => Promise<readonly Counters[]>;
+type QueryCounters = (command: string) => Promise<Reading>;
 
 interface Dependencies {
 	readonly snapshot: () => Snapshot | undefined;
@@ -65,13 +66,11 @@ export class TrafficWatch {
 	readonly #readings = new InOrder();
 	/** The routes that have had traffic, by key. */
 	readonly #routes = new Map<string, RouteWatch>();
-	readonly #backends = new Map<string, BackendMeter>();
+	readonly #meters = new ProcessMeters();
 	/** The servers to which HAProxy has failed to connect. */
 	#unconnectable = new Set<string>();
-	/** The HAProxy process of the last reading. A new process starts with new counters. */
-	#pid: number | undefined;
 	/** The last regular reading, and the number of client connections that HAProxy had accepted before it. */
-	#lastReading: { readonly connections: number | undefined; readonly counters: readonly Counters[] } | undefined;
+	#lastReading: (Reading & { readonly connections: number | undefined }) | undefined;
 	#periodStartMs = -Infinity;
 	/** The main loop's current pause. Aborting `ended` cuts it short, when a reading is due earlier. */
 	#sleep = { untilMs: -Infinity, ended: new AbortController() };
@@ -166,36 +165,37 @@ export class TrafficWatch {
 	 * Reads the counters of all watched backends. An idle balancer checks the few frontends first, and only reads the
 	 * backends if a client has connected.
 	 */
-	async #allCounters(query: QueryCounters): Promise<readonly Counters[]> {
-		const { isIdle } = this.#dependencies.activity;
-		const connections = isIdle ? closedConnections(await query(frontendCountersCommand)) : undefined;
-		if (connections !== undefined && connections === this.#lastReading?.connections) return this.#lastReading.counters;
+	async #allCounters(query: QueryCounters): Promise<Reading> {
+		const last = this.#lastReading;
+		const frontends = this.#dependencies.activity.isIdle ? await query(frontendCountersCommand) : undefined;
+		const connections = frontends && closedConnections(frontends.counters);
+		if (connections !== undefined && connections === last?.connections && frontends?.pid === last.pid) return last;
 
-		const all = await query(countersCommand);
+		const { pid, counters: all } = await query(countersCommand);
 		const mayCreate = false;
 		const watched = all.filter(
 			({ backend, requests }) => requests > 0 || this.#watchForBackend(backend, mayCreate) !== undefined,
 		);
 		const names = new Set(watched.map(({ backend }) => backend));
-		this.#lastReading = { connections, counters: all.filter(({ backend }) => names.has(backend)) };
-		return this.#lastReading.counters;
+		this.#lastReading = {
+			pid,
+			counters: all.filter(({ backend }) => names.has(backend)),
+			connections: pid === frontends?.pid ? connections : undefined,
+		};
+		return this.#lastReading;
 	}
 
 	/** Performs one reading, and returns whether HAProxy replied with counters. */
-	#read(fetchCounters: (query: QueryCounters) => Promise<readonly Counters[]>): Promise<boolean> {
+	#read(fetchCounters: (query: QueryCounters) => Promise<Reading>): Promise<boolean> {
 		const { driver, log } = this.#dependencies;
 
 		return this.#readings.run(async () => {
-			const pid = driver?.status().process?.pid;
-			if (driver === undefined || pid === undefined) return false;
+			if (driver?.status().process === undefined) return false;
 
 			try {
-				if (pid !== this.#pid) this.#lastReading = undefined;
-				const all = await fetchCounters(async (command) => parseCounters(await driver.ask(command)));
-				if (pid !== this.#pid) this.#backends.clear();
-				this.#pid = pid;
-
-				for (const [backend, rows] of groupBy(all, (row) => row.backend)) this.#processCounters(backend, rows);
+				const { pid, counters } = await fetchCounters((command) => takeReading((line) => driver.ask(line), command));
+				for (const [backend, rows] of groupBy(counters, (row) => row.backend))
+					this.#processCounters(pid, backend, rows);
 				return true;
 			} catch (error) {
 				if (!(error instanceof DiscoError)) throw error;
@@ -206,15 +206,13 @@ export class TrafficWatch {
 		});
 	}
 
-	#processCounters(backend: string, counters: readonly Counters[]): void {
+	#processCounters(pid: number, backend: string, counters: readonly Counters[]): void {
 		const { clock, activity } = this.#dependencies;
 		const isUsed = counters.some(({ requests }) => requests > 0);
 		const watch = this.#watchForBackend(backend, isUsed);
 		if (!isUsed && watch === undefined) return;
 
-		const meter = this.#backends.get(backend) ?? new BackendMeter();
-		this.#backends.set(backend, meter);
-		const rows = meter.addReading(counters);
+		const rows = this.#meters.of(pid, backend).addReading(counters);
 		if (watch === undefined) return;
 
 		for (const row of rows) if (row.increase.failedConnections > 0) this.#unconnectable.add(row.counters.server ?? "");

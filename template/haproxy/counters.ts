@@ -1,4 +1,5 @@
 import { commandRefusedError } from "./map.ts";
+import { parseInfo } from "./parse-replies.ts";
 
 /** The counters of a backend or server since the HAProxy process started. */
 export interface Counters {
@@ -52,6 +53,22 @@ export const countersCommand = backendCountersCommand("-1");
 
 /** The command that reads the counters of all frontends. */
 export const frontendCountersCommand = "show stat -1 1 -1";
+
+/** Counters, with the HAProxy process that has reported them. */
+export interface Reading {
+	readonly pid: number;
+	readonly counters: readonly Counters[];
+}
+
+/**
+ * Sends one of the commands for counters, and asks on the same connection which process replies. Around a reload, that
+ * can be the old or the new one. Errors: those of `ask`, `HAPROXY_ANSWER` and `HAPROXY_REFUSED`.
+ */
+export async function takeReading(ask: (command: string) => Promise<string>, command: string): Promise<Reading> {
+	const reply = await ask(`show info; ${command}`);
+	const infoEnd = reply.indexOf("\n\n");
+	return { pid: parseInfo(reply.slice(0, infoEnd)).pid, counters: parseCounters(reply.slice(infoEnd)) };
+}
 
 const statusColumns = ["hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"];
 

@@ -11,6 +11,8 @@ export {
 	countersCommand,
 	frontendCountersCommand,
 	parseCounters,
+	type Reading,
+	takeReading,
 } from "./counters.ts";
 export { EmptyHold } from "./empty-hold.ts";
 export { findUnmanagedServers } from "./file-layout.ts";
