@@ -88,15 +88,20 @@ it("a flood of failures leads to at most 50 readings a second, in which all rout
 it("an idle balancer reads the backends only while clients connect or stay connected", async () => {
 	const [clock, ended] = [new FakeClock(), new AbortController()];
 	const http = { open: 0, total: 7 };
-	let readings = 0;
-	const driver = {
-		status: () => ({ process: { pid: 1 } }),
-		ask: askProcess((command) => {
-			if (command === frontendCountersCommand)
-				return `http,FRONTEND,${http.open},${http.total}\nlink,FRONTEND,2,${clock.monotonicMs()}\n`;
+	let [readings, pid, isReloadDue] = [0, 1, false];
+	const rowsFor = (command: string) => {
+		if (command !== frontendCountersCommand) {
 			readings++;
 			return "";
-		}),
+		}
+
+		if (isReloadDue) pid++;
+		isReloadDue = false;
+		return `http,FRONTEND,${http.open},${http.total}\nlink,FRONTEND,2,${clock.monotonicMs()}\n`;
+	};
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		ask: askProcess(rowsFor, () => pid),
 	} as unknown as RouteDriver;
 	const activity = new Activity(clock);
 	const watch = new TrafficWatch({
@@ -120,6 +125,15 @@ it("an idle balancer reads the backends only while clients connect or stay conne
 
 	http.total++;
 	expect([await readingsIn(3_000), await readingsIn(30_000)]).toEqual([1, 0]);
+
+	// A new process has accepted other connections, even if their number is the same.
+	pid++;
+	expect([await readingsIn(3_000), await readingsIn(30_000)]).toEqual([1, 0]);
+
+	// The frontends of one process say nothing about the backends of the next.
+	http.total++;
+	isReloadDue = true;
+	expect([await readingsIn(6_000), await readingsIn(30_000)]).toEqual([2, 0]);
 
 	http.open = 1;
 	expect(await readingsIn(30_000)).toBe(10);
