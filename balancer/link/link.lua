@@ -22,11 +22,22 @@ core.register_fetches("connection_history", function(txn)
 	return txn.f.bc_reused ~= nil and txn.f:bc_reused() == true and "reused" or "new"
 end)
 
--- "lua.await_server SECONDS" waits until the server of the requested instance exists and is up.
-core.register_action("await_server", { "tcp-req", "http-req" }, function(txn, seconds)
+local function is_ready(txn, backend, name)
+	-- A new h2c server is up, but draining, until the driver marks it as down. "use-server" would select it nevertheless.
+	if txn.http then
+		local server = core.backends[backend].servers[name]
+		return server and server:get_stats().status:find("^UP")
+	end
+
+	-- A TCP connection avoids `get_stats`, which yields, because its client may already have sent everything and closed.
 	-- The fetch fails if the server does not exist. Before HAProxy 3.1, true is returned as 1.
-	local _, is_up = pcall(txn.f.srv_is_up, txn.f, txn.f:be_name() .. "/" .. txn:get_var("sess.instance"))
-	if is_up == true or is_up == 1 then return act.CONTINUE end
+	local _, is_up = pcall(txn.f.srv_is_up, txn.f, backend .. "/" .. name)
+	return is_up == true or is_up == 1
+end
+
+-- "lua.await_server SECONDS" waits until the server of the requested instance exists and is ready.
+core.register_action("await_server", { "tcp-req", "http-req" }, function(txn, seconds)
+	if is_ready(txn, txn.f:be_name(), txn:get_var("sess.instance")) then return act.CONTINUE end
 
 	local now_ms = txn.f:date(0, "ms")
 	local deadline_ms = txn:get_var("txn.deadline_ms") or now_ms + 1000 * seconds

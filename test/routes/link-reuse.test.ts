@@ -355,6 +355,30 @@ test("calls with h2c wait for the other machine's instance to listen", async () 
 	]);
 });
 
+test("an h2c stream waits while its new server on the other machine is not marked as down yet", async () => {
+	const [route, application] = ["http://stream.test", await createCallServer("h2c", host)];
+	const ask = (command: string) => nodeHaproxyClient.ask({ path: join(m2.dir, "run/haproxy.sock") }, command, 10_000);
+	await application.listen();
+	await m2.run("stream", application, { route, route_protocol: "h2c" });
+	for (const { balancer } of [m1, m2]) await balancer.until(route, 200);
+	await m2.balancer.oldWorkersEnded();
+
+	const lines = (await ask("show servers state link_http")).split("\n").map((line) => line.split(" "));
+	const server = `link_http/${lines.find((cells) => cells[18] === String(application.Port))?.[3]}`;
+
+	// A new server passes through this state between two commands of the driver, which must not end it here.
+	m2.balancer.child.kill("SIGSTOP");
+	onTestFinished(() => void m2.balancer.child.kill("SIGCONT"));
+	await ask(`disable health ${server}; set server ${server} state drain`);
+	await application.close();
+
+	const status = call(m1.balancer, route, "stream", { staysOpen: true });
+	await Promise.race([status, expect.poll(() => readCounter(m2, "link_http", "scur")).toBeGreaterThan(0)]);
+	await ask(`set server ${server} health down; set server ${server} state ready; enable health ${server}`);
+	await application.listen();
+	expect([await status, application.calls]).toEqual([200, ["stream"]]);
+});
+
 test("a POST waits while the other machine's instance leaves its connection attempts unanswered", async () => {
 	const [route, Port] = ["http://full.test", await freePort(host)];
 	const listen = `listen({ host: "${host}", port: ${Port}, backlog: 1 })`;
