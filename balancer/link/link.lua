@@ -23,16 +23,15 @@ core.register_fetches("connection_history", function(txn)
 end)
 
 local function is_ready(txn, backend, name)
-	-- A new h2c server is up, but draining, until the driver marks it as down. "use-server" would select it nevertheless.
-	if txn.http then
-		local server = core.backends[backend].servers[name]
-		return server and server:get_stats().status:find("^UP")
-	end
-
-	-- A TCP connection avoids `get_stats`, which yields, because its client may already have sent everything and closed.
 	-- The fetch fails if the server does not exist. Before HAProxy 3.1, true is returned as 1.
 	local _, is_up = pcall(txn.f.srv_is_up, txn.f, backend .. "/" .. name)
-	return is_up == true or is_up == 1
+	if is_up ~= true and is_up ~= 1 then return false end
+	if not txn.http then return true end
+
+	-- A new h2c server is up, but draining, until the driver marks it as down. "use-server" would select it nevertheless.
+	-- This comes last, because `get_stats` is slow, and yields.
+	local server = core.backends[backend].servers[name]
+	return server and server:get_stats().status:find("^UP")
 end
 
 -- "lua.await_server SECONDS" waits until the server of the requested instance exists and is ready.
