@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { helpText as balancerHelp } from "../balancer/command.ts";
 import { templateFunctions } from "../balancer/proxy/template-functions.ts";
-import { usage as envHelp } from "../envconsul/command-line.ts";
+import { usage as envHelp } from "../envconsul/config/command-line.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";
 import { helpText as templateHelp } from "../template/config/flags.ts";
 import { statusCommand } from "../template/report/status-command.ts";

@@ -1,6 +1,6 @@
 import { DiscoError } from "../lib/errors.ts";
 import type { ChildExitStatus } from "../lib/process/supervisor.ts";
-import { signalNumber } from "./signal-name.ts";
+import { signalNumber } from "./config/signal-name.ts";
 
 /** disco-env's own exit codes, as documented by envconsul. All other codes come from the child. */
 export const exitCode = {

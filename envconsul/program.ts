@@ -11,12 +11,12 @@ import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { oneLine } from "../lib/text/index.ts";
 import { limitMessage } from "../lib/text/limit-message.ts";
-import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
-import { buildConfig, type Config, mergeLayers } from "./config.ts";
+import { type CommandLine, parseCommandLine, usage } from "./config/command-line.ts";
+import { buildConfig, type Config, mergeLayers } from "./config/config.ts";
+import { findIneffectiveSettings } from "./config/ineffective-settings.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
-import { findIneffectiveSettings } from "./ineffective-settings.ts";
-import { readInheritedVariables } from "./inherited-variables.ts";
-import { type Runner, startRunner } from "./runner.ts";
+import { type Runner, startRunner } from "./runner/runner.ts";
+import { readInheritedVariables } from "./variables/inherited-variables.ts";
 
 /** Runs disco-env with the given arguments and returns the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {
@@ -118,8 +118,8 @@ async function startMetrics(config: Config, runner: Runner, logger: Logger): Pro
 	if (config.http === undefined && !isPushing) return async () => {};
 
 	const [{ startStatusServer }, { envMetricFamilies }, { startTelemetry }] = await Promise.all([
-		import("./status-server.ts"),
-		import("./metrics.ts"),
+		import("./report/status-server.ts"),
+		import("./report/metrics.ts"),
 		import("../protocol/telemetry/start.ts"),
 	]);
 
@@ -144,7 +144,7 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 	const files =
 		commandLine.configPaths.length === 0
 			? []
-			: (await import("./config-files.ts")).readConfigFiles(commandLine.configPaths, warnings);
+			: (await import("./config/config-files.ts")).readConfigFiles(commandLine.configPaths, warnings);
 
 	const layer = mergeLayers([...files, commandLine.layer]);
 	const config = buildConfig(layer, {

@@ -11,7 +11,7 @@ import { balancerCommand } from "../balancer/command.ts";
 import { templateFunctions } from "../balancer/proxy/template-functions.ts";
 import { runCommandLine } from "../cli/command-line.ts";
 import { routes } from "../cli/commands/routes.ts";
-import { usage as envHelp } from "../envconsul/command-line.ts";
+import { usage as envHelp } from "../envconsul/config/command-line.ts";
 import { helpWidthMax } from "../lib/options/flags.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";
 import { slugify } from "../site/markdown.ts";

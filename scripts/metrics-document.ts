@@ -7,7 +7,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { agentMetrics } from "../agent/metrics/table.ts";
 import { edgeMetrics } from "../edge/metrics.ts";
-import { envMetrics } from "../envconsul/metrics.ts";
+import { envMetrics } from "../envconsul/report/metrics.ts";
 import { type MetricTable, processMetrics, prometheusName } from "../lib/metrics/index.ts";
 
 import { registratorMetrics } from "../registrator/report/metrics.ts";

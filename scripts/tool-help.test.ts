@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { balancerFlags, helpText as balancerHelp } from "../balancer/command.ts";
-import { usage as envHelp, specs as envSpecs } from "../envconsul/command-line.ts";
+import { usage as envHelp, specs as envSpecs } from "../envconsul/config/command-line.ts";
 import type { FlagSpecs } from "../lib/options/flags.ts";
 import { helpText as registratorHelp, flagSpecs as registratorSpecs } from "../registrator/options.ts";
 import { helpText as templateHelp, optionSpecs as templateSpecs } from "../template/config/flags.ts";

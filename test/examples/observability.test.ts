@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { expect, it, test } from "vitest";
 import { agentMetrics } from "../../agent/metrics/table.ts";
 import { edgeMetrics } from "../../edge/metrics.ts";
-import { envMetrics } from "../../envconsul/metrics.ts";
+import { envMetrics } from "../../envconsul/report/metrics.ts";
 import { prometheusName } from "../../lib/metrics/index.ts";
 import { type ProblemCode, problemCodes } from "../../protocol/api/index.ts";
 import { registratorMetrics } from "../../registrator/report/metrics.ts";

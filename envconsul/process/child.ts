@@ -1,0 +1,138 @@
+import type { Clock } from "../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { type Invocation, toInvocation } from "../../lib/process/command.ts";
+import { waitForGroupExit } from "../../lib/process/group.ts";
+import { isProcessOne } from "../../lib/process/process-one.ts";
+import { findCommandProblem, findStartProblem, startAdvice } from "../../lib/process/start-failure.ts";
+import { type ChildExitStatus, type StopScope, SupervisedProgram } from "../../lib/process/supervisor.ts";
+import { startWatchdog } from "../../lib/process/watchdog.ts";
+import type { Command } from "../config/config.ts";
+import type { Variables } from "../variables/environment.ts";
+import { buildExecution } from "./exec-arguments.ts";
+import { findExecutable } from "./executable.ts";
+import { checkSize, checkVariables } from "./start-check.ts";
+
+/** The running command. */
+export interface Child {
+	readonly program: SupervisedProgram;
+	/**
+	 * The first word of the command, if it named an executable file when the command was started. If that file later
+	 * disappears, `checkStart` knows that the word is not a shell builtin.
+	 */
+	readonly fileName: string | undefined;
+	/** Resolves when the program has exited, along with any processes that must stop with it. */
+	readonly ended: Promise<ChildExitStatus>;
+}
+
+interface StartOptions {
+	readonly command: Command;
+	readonly variables: Variables;
+	/** disco-env's own PATH, which is used to look up the command. */
+	readonly path: string | undefined;
+	/** Which of the command's descendants are stopped together with it. */
+	readonly scope: StopScope;
+	readonly clock: Clock;
+}
+
+/** Starts a command with exactly these variables. Errors: those of `prepareExecution`. */
+export async function startProgram(options: StartOptions): Promise<SupervisedProgram> {
+	const { command, variables, path, scope, clock } = options;
+	const { killSignal, killTimeoutMs } = command;
+	const { shell } = commandInvocation(command);
+	const { file, spawnOptions } = prepareExecution(command, variables, path);
+
+	try {
+		return await SupervisedProgram.start({ ...spawnOptions, shell, scope, killSignal, killTimeoutMs }, clock);
+	} catch (error) {
+		throw startError(file, error);
+	}
+}
+
+/**
+ * Checks that the command can be started, without starting it, so that the running child is not stopped for a
+ * replacement that would clearly fail. Errors: `COMMAND_NOT_STARTED`, and those of `prepareExecution`.
+ */
+export function checkStart(
+	command: Pick<Command, "words">,
+	variables: Variables,
+	path: string | undefined,
+	running?: Child,
+): void {
+	prepareExecution(command, variables, path);
+
+	const invocation = commandInvocation(command);
+	const wasFile = running?.fileName === invocation.program;
+	const searchPath = invocation.shell ? shellSearchPath(variables) : path;
+	const problem = findCommandProblem(invocation, searchPath, wasFile);
+	if (problem !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${problem}`);
+}
+
+/** The command with which each set of variables has passed its checks, which a restart asks for three times. */
+const checked = new WeakMap<Variables, object>();
+
+/**
+ * Finds the executable and builds its arguments and environment. Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`,
+ * `VARIABLE_UNUSABLE`.
+ */
+function prepareExecution(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
+	const { file: name, args } = commandInvocation(command);
+	const isChecked = checked.get(variables) === command;
+	if (!isChecked) checkVariables(variables);
+
+	const file = findExecutable(name.trim(), path);
+	const spawnOptions = buildExecution(file, args, variables, () => findExecutable("env", path));
+	if (!isChecked) checkSize(spawnOptions, variables);
+	checked.set(variables, command);
+	return { file, spawnOptions };
+}
+
+/** Returns the PATH that the shell uses to look up the programs in a command line. */
+function shellSearchPath(variables: Variables): string | undefined {
+	const path = variables.get("PATH");
+	return typeof path === "string" ? path : undefined;
+}
+
+/** Starts the main command. Errors: those of `startProgram`. */
+export async function startChild(options: StartOptions, onUnguarded: (error: Error) => void): Promise<Child> {
+	const { command, scope, clock } = options;
+	const name = commandInvocation(command).program;
+	const isFile = findStartProblem(name, shellSearchPath(options.variables)) === undefined;
+	const program = await startProgram(options);
+
+	// If disco-env is killed, the command would keep its variables and its port unnoticed. The kernel already ends
+	// everything with a container's first process.
+	const isGuarded = scope === "tree" && !isProcessOne();
+	const target = commandInvocation(command).shell ? -program.pid : program.pid;
+	const release = isGuarded ? startWatchdog(target, command.killTimeoutMs, onUnguarded) : undefined;
+
+	const ended = program.exited.then(async (exit) => {
+		release?.();
+		await program.cleanUp();
+
+		// Give the background jobs of a shell command time to finish their work.
+		const awaitsJobs = commandInvocation(command).shell && scope !== "child";
+		if (awaitsJobs) await waitForGroupExit(program.pid, command.killTimeoutMs, clock);
+		return exit;
+	});
+
+	return { program, ended, fileName: isFile ? name : undefined };
+}
+
+/** Determines how to invoke the command. A single word may be a whole command line. */
+export function commandInvocation({ words }: Pick<Command, "words">): Invocation {
+	return toInvocation(words.length === 1 ? { text: words[0] ?? "" } : { argv: words });
+}
+
+function startError(file: string, error: unknown): DiscoError {
+	const reason = describeStartFailure(file, error);
+	return new DiscoError("COMMAND_NOT_STARTED", `command ${file} cannot be started: ${reason}`, { cause: error });
+}
+
+function describeStartFailure(file: string, error: unknown): string {
+	const code = errorCode(error);
+	if (code === "E2BIG") return "its environment is too large (the limit for one variable is 128 KiB)";
+	if (code === "EACCES") return "no permission to run it";
+	if (code === "EINVAL" && /\.(bat|cmd)$/i.test(file)) return "it is a batch file; put cmd /c before it";
+	if (code === "ENOEXEC" || code === "UNKNOWN") return "it is not a program that this machine can run";
+	return errorMessage(error) + startAdvice(file, undefined);
+}
