@@ -71,7 +71,6 @@ export class RoutePublisher {
 
 	readonly #dependency: Dependency = {
 		id: "routes",
-		local: true,
 		fetch: async (_context, { index, waitMs, signal }) => {
 			await this.#waiters.until(() => this.#version > index, waitMs, signal);
 			return { value: this.#record, index: this.#version, lastContactMs: 0 };

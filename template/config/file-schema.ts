@@ -268,8 +268,6 @@ const onlyForPrograms = "it applies only to the program in the top-level exec bl
 const ignored = new Map([
 	["once", "use the -once option"],
 	["consul.transport", tunesGoClient],
-	["deduplicate.max_stale", "remove it"],
-	["deduplicate.block_query_wait", "the top-level block_query_wait applies"],
 	["nomad.enabled", "Nomad is queried whenever a template uses it"],
 	["vault.grace", "use vault.lease_renewal_threshold"],
 	["template.exec.kill_signal", onlyForPrograms],

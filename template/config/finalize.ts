@@ -13,7 +13,6 @@ import { haproxyConfigs, withReloads } from "./haproxy.ts";
 import type {
 	ConfigLayer,
 	ConsulLayer,
-	DedupLayer,
 	EnvironmentLayer,
 	ExecLayer,
 	GroupLayer,
@@ -24,7 +23,6 @@ import type {
 } from "./layer.ts";
 import type {
 	ConsulConfig,
-	DedupConfig,
 	ExecConfig,
 	GroupConfig,
 	LimitsConfig,
@@ -63,14 +61,13 @@ export function finalizeConfig(layer: ConfigLayer, mode: RunMode): RuntimeConfig
 	const exec = mode.noCommands ? undefined : execConfig(layer.exec, mode);
 	const wait = mode.once ? undefined : resolveWaitConfig(layer.wait);
 
-	// A preview often uses the configuration of a running daemon, so it must not touch that daemon's log file, PID file,
-	// port or shared data.
+	// A preview often uses the configuration of a running daemon, so it must not touch that daemon's log file, PID file
+	// or port.
 	const isPreview = (mode.dry || mode.parseOnly) && !mode.compat;
 	const logFile = isPreview ? undefined : logFileConfig(layer.logFile);
-	const dedup = mode.once || isPreview ? undefined : dedupConfig(layer.dedup);
 
 	const etcdAddress = parseEtcdSource(layer.source);
-	if (etcdAddress !== undefined) rejectUnsupportedWithEtcd(layer, dedup);
+	if (etcdAddress !== undefined) rejectUnsupportedWithEtcd(layer);
 
 	const haproxy = haproxyConfigs(layer.haproxy ?? []);
 	const isOneOffPreview = isPreview && (mode.once || mode.parseOnly);
@@ -112,19 +109,12 @@ export function finalizeConfig(layer: ConfigLayer, mode: RunMode): RuntimeConfig
 		maxStaleMs: layer.maxStaleMs ?? 2_000,
 		blockQueryWaitMs: layer.blockQueryWaitMs ?? 60_000,
 		errOnFailedLookup: layer.errOnFailedLookup ?? false,
-		dedup,
 		haproxy,
 		routes: layer.routes && routesConfig(layer.routes),
 	});
 }
 
-function rejectUnsupportedWithEtcd(layer: ConfigLayer, dedup: DedupConfig | undefined): void {
-	if (dedup !== undefined) {
-		throw new DiscoError(
-			"CONFIG_UNSUPPORTED",
-			"deduplicate does not work with etcd as the source, because it needs an agent's sessions",
-		);
-	}
+function rejectUnsupportedWithEtcd(layer: ConfigLayer): void {
 	if (layer.routes !== undefined) {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
@@ -276,11 +266,6 @@ function logFileConfig(layer: LogFileLayer | undefined): LogFileConfig | undefin
 		rotateMs: layer.rotateMs ?? 24 * 3600_000,
 		maxFiles: layer.maxFiles ?? 0,
 	};
-}
-
-function dedupConfig(layer: DedupLayer | undefined): DedupConfig | undefined {
-	if (layer === undefined || layer.enabled === false) return undefined;
-	return { prefix: layer.prefix ?? "consul-template/dedup/", ttlMs: layer.ttlMs ?? 15_000 };
 }
 
 function templateConfig(layer: TemplateLayer, topLevel: ConfigLayer, mode: RunMode): TemplateConfig {

@@ -93,7 +93,7 @@ export const optionSpecs = {
 	retry: { ...duration("Old name of -consul-retry-backoff"), hidden: true },
 	...vaultFlags,
 	"max-stale": duration("Maximum staleness of a response from a follower; 0 always queries the leader (default: 2s)"),
-	dedup: bool("Share the data for identical templates with other disco-template processes"),
+	dedup: bool("Accepted for compatibility; every process reads its own data"),
 	"default-left-delimiter": string("Left delimiter of Go templates (default: {{)", "text"),
 	"default-right-delimiter": string("Right delimiter of Go templates (default: }})", "text"),
 	"template-error-fatal": bool("Exit when a template or a command fails"),

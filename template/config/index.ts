@@ -7,7 +7,6 @@ export { loadConfig, loadConfigText } from "./load.ts";
 export type {
 	ActionsConfig,
 	ConsulConfig,
-	DedupConfig,
 	ExecConfig,
 	GroupConfig,
 	HaproxyBackendConfig,

@@ -125,6 +125,7 @@ export interface LogFileLayer {
 	readonly maxFiles?: number;
 }
 
+/** These settings are accepted, but have no effect. */
 export interface DedupLayer {
 	readonly enabled?: boolean;
 	readonly prefix?: string;

@@ -14,6 +14,10 @@ import type { RuntimeConfig } from "./types.ts";
 /** Larger files are rejected, because they are unlikely to be configuration files. */
 const fileBytesMax = 16 * 1024 * 1024;
 
+/** Data cannot be shared, because an agent lists the containers of its own machine at addresses that work only there. */
+const dedupWarning =
+	"-dedup and the deduplicate block have no effect, because every process reads its own data; remove them";
+
 /**
  * Loads the complete configuration from these sources, of which later ones override earlier ones: the environment, the
  * `-config` files in order, `$CT_LOCAL_CONFIG`, and the flags.
@@ -37,11 +41,13 @@ export function loadConfig(
 	const compat = commandLine.compat || variables["DISCO_COMPAT"] === "1";
 	const merged = layers.reduce(mergeLayers);
 	const config = finalizeConfig(merged, { ...commandLine, compat });
+	const asksForDedup = merged.dedup !== undefined && merged.dedup.enabled !== false;
+	const dedupWarnings = asksForDedup ? [dedupWarning] : [];
 	// With `-compat`, the additional checks and warnings below are skipped.
-	if (compat) return config;
+	if (compat) return Object.freeze({ ...config, warnings: dedupWarnings });
 
 	if (!config.dry) rejectOverwrittenSource(config);
-	return Object.freeze({ ...config, warnings: [...warnings, ...findMistakes(merged, config)] });
+	return Object.freeze({ ...config, warnings: [...warnings, ...dedupWarnings, ...findMistakes(merged, config)] });
 }
 
 /**

@@ -183,11 +183,6 @@ export interface LogFileConfig {
 	readonly maxFiles: number;
 }
 
-export interface DedupConfig {
-	readonly prefix: string;
-	readonly ttlMs: number;
-}
-
 /** Address at which HAProxy accepts commands. */
 export type { SocketAddress };
 
@@ -293,7 +288,6 @@ export interface RuntimeConfig {
 	 * program waits for the key indefinitely.
 	 */
 	readonly errOnFailedLookup: boolean;
-	readonly dedup?: DedupConfig | undefined;
 	readonly haproxy: readonly HaproxyConfig[];
 	readonly routes?: RoutesConfig | undefined;
 }

@@ -3,7 +3,6 @@ import { type Dependency, toFetched } from "./dependency.ts";
 /** Reads the root certificates of the datacenter's CA. */
 export const rootsDependency: Dependency = {
 	id: "connect.caroots",
-	local: true,
 	async fetch({ client }, options) {
 		const response = await client.authority.roots(options);
 		const roots = response.value.Roots.map((root) => ({ ...root, RootCertPEM: root.RootCert }));
@@ -15,7 +14,6 @@ export const rootsDependency: Dependency = {
 export function leafDependency(service: string): Dependency {
 	return {
 		id: `connect.caleaf(${service})`,
-		local: true,
 		secret: ["PrivateKeyPEM"],
 		async fetch({ client }, options) {
 			// The agent serves this certificate itself instead of querying a server, so the requested consistency mode does

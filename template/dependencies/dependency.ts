@@ -53,11 +53,6 @@ export interface Dependency {
 	 */
 	readonly noRetry?: true;
 	/**
-	 * Set if the data must not be shared with other processes (`-dedup`), because it is secret or specific to this
-	 * machine. Each process reads its own copy.
-	 */
-	readonly local?: true;
-	/**
 	 * The key, if the dependency reads a single key in the agent's datacenter. Such keys can be read together in one
 	 * transaction.
 	 */

@@ -39,7 +39,6 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 		// The sandbox is part of the id, because another template may read the same file without it.
 		id: sandbox === undefined ? `file(${path})` : `file(${path}|${sandbox})`,
 		noRetry: true,
-		local: true,
 		fetch: ({ clock }, options) => pollingFetch(clock, options, pollMs, read, pollState),
 	};
 }

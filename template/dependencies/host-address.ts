@@ -25,7 +25,6 @@ export function hostAddressDependency(host: string): Dependency {
 	const read = createHostAddressReader(host);
 	return {
 		id: `dns.lookup(${host})`,
-		local: true,
 		fetch: ({ clock }, options) => pollingFetch(clock, options, pollMs, read, pollState),
 	};
 }

@@ -58,7 +58,7 @@ function nomadDependency<Body>(
 function variableQuery(kind: string, text: string, convert: (variable: Variable | undefined) => unknown): Dependency {
 	const { path = "", namespace, region } = matchArgument(variableGrammar, text.trim().replace(/^\/+|\/+$/g, ""), kind);
 	const id = dependencyId(kind, path, withPrefix("@", namespace), withPrefix(".", region));
-	return { ...nomadDependency(id, `var/${path}`, { namespace, region }, convert), local: true };
+	return nomadDependency(id, `var/${path}`, { namespace, region }, convert);
 }
 
 /**
@@ -89,7 +89,7 @@ export function variableListDependency(text: string, waitsUntilNonEmpty: boolean
 	);
 
 	const convert = (list: readonly VariableMeta[] = []) => (waitsUntilNonEmpty && list.length === 0 ? undefined : list);
-	return { ...nomadDependency(id, "vars", { prefix, namespace, region }, convert), local: true };
+	return nomadDependency(id, "vars", { prefix, namespace, region }, convert);
 }
 
 /** Lists the names and tags of all services. The argument has the form `[@REGION]`. Error: `DEPENDENCY_FORMAT`. */

@@ -13,7 +13,6 @@ import type { Dependency } from "./dependency.ts";
 function vaultDependency(request: SecretRequest, secret?: readonly string[]): Dependency {
 	return {
 		id: request.id,
-		local: true,
 		vault: request,
 		...(secret === undefined ? {} : { secret }),
 		fetch: async () => assert(false, "secrets are tracked for the whole process, not fetched by a watch") as never,

@@ -12,7 +12,6 @@ import type { NginxWatch } from "../report/nginx-watch.ts";
 import type { WatchHealth } from "../report/watch-health.ts";
 import type { Runner, Watches } from "../runner/index.ts";
 import type { Source } from "../sources/agent-client.ts";
-import type { Sharing } from "../sources/sharing.ts";
 import type { LoadedUnits } from "../units/load-units.ts";
 import type { BalancerPlugin, SessionBalancer } from "./balancer-plugin.ts";
 
@@ -51,7 +50,6 @@ export interface PreparedSession extends Dependencies, LoadedUnits {
 	readonly health: WatchHealth;
 	readonly nginx: NginxWatch;
 	readonly watches: Watches;
-	readonly sharing: Sharing | undefined;
 	readonly runner: Runner;
 	/** Set while the template sources are being watched. */
 	hotReload?: SourceWatch;

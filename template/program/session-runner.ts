@@ -3,8 +3,7 @@ import { createExecMark } from "../process/exec-mark.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import { createNginxWatch } from "../report/nginx-watch.ts";
 import { createWatchHealth } from "../report/watch-health.ts";
-import { createRunner, type Runner, type RunnerTemplate } from "../runner/index.ts";
-import { createSharing, type Sharing } from "../sources/sharing.ts";
+import { createRunner, type RunnerTemplate } from "../runner/index.ts";
 import type { Unit } from "../units/unit.ts";
 import { visibleVariables } from "./child-variables.ts";
 import { notifyExec } from "./proxies.ts";
@@ -15,24 +14,20 @@ import { createSessionWatches } from "./session-watches.ts";
 /** How long `-once` waits for HAProxy's servers to match the catalog. */
 const haproxySyncTimeoutMs = 10_000;
 
-/**
- * Creates the runner and its two data sources: the watches, and deduplication (`sharing`), which receives data from
- * other programs with the same templates.
- */
+/** Creates the runner, and the watches that deliver its data. */
 export function createRunnerAndWatches(
 	deps: Dependencies,
 	units: readonly Unit[],
 	templates: readonly RunnerTemplate[],
 	program: Supervisor,
 	options: SessionOptions,
-): Pick<PreparedSession, "health" | "nginx" | "watches" | "sharing" | "runner"> {
+): Pick<PreparedSession, "health" | "nginx" | "watches" | "runner"> {
 	const { config, log, haproxy, balancer } = deps;
 
 	const health = createWatchHealth(nodeClock.nowMs);
 	const nginx = createNginxWatch(units.flatMap(({ members }) => members.map((each) => each.config.destination)));
 	// The watches and the runner refer to each other, but the watches do not call the runner until it exists.
 	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
-	const sharing = createSessionSharing(deps, templates, () => runner);
 
 	const programEnd = new AbortController();
 	void program.ended.then(() => programEnd.abort());
@@ -78,10 +73,9 @@ export function createRunnerAndWatches(
 		reloads: reloadsTemplates(config),
 		isMaintaining: async () => (await Promise.all(haproxy.active.map((driver) => driver.hasProcess()))).includes(true),
 		onDebug: (message) => log.debug(`(runner) ${message}`),
-		...(sharing === undefined ? {} : { sharing: withoutGroups(sharing, config.templates.length) }),
 	});
 
-	return { health, nginx, watches, sharing, runner };
+	return { health, nginx, watches, runner };
 }
 
 /** Returns the destinations of the templates that use `pkiCert`. */
@@ -90,39 +84,4 @@ function certificateDestinations(units: readonly Unit[]): readonly string[] {
 		.flatMap(({ members }) => members)
 		.filter(({ template, config }) => config.forEach === undefined && template.text.includes("pkiCert"))
 		.map(({ config }) => config.destination);
-}
-
-function createSessionSharing(
-	{ config, log, client }: Dependencies,
-	templates: readonly RunnerTemplate[],
-	runner: () => Runner,
-): Sharing | undefined {
-	if (config.dedup === undefined) return undefined;
-
-	return createSharing({
-		client,
-		clock: nodeClock,
-		config: config.dedup,
-		templates: config.templates,
-		contents: config.templates.map((_, position) => templates[position]?.template.text ?? ""),
-		waitMs: config.blockQueryWaitMs,
-		log,
-		onData(data) {
-			for (const [id, value] of data) runner().received(id, value);
-		},
-		onLeadershipChange: () => runner().refresh(),
-	});
-}
-
-/**
- * Excludes groups from deduplication, so that each program queries their data itself. In the runner's list, groups come
- * after the `templateCount` standalone templates.
- */
-function withoutGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "isLeader" | "publish"> {
-	return {
-		isLeader: (position) => position >= templateCount || sharing.isLeader(position),
-		publish(position, data) {
-			if (position < templateCount) sharing.publish(position, data);
-		},
-	};
 }

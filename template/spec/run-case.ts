@@ -76,8 +76,8 @@ function createOfflineDependencies(spec: SpecCase, routeFunctions: RouteFunction
 		log: silentLogger,
 		compat: false,
 		dry: true,
-		haproxyServers: (backend) => ({ id: serversId(backend), local: true, fetch }),
-		routes: (read) => routeFunctions(() => read({ id: "routes", local: true, fetch })),
+		haproxyServers: (backend) => ({ id: serversId(backend), fetch }),
+		routes: (read) => routeFunctions(() => read({ id: "routes", fetch })),
 	};
 }
 

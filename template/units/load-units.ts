@@ -8,10 +8,7 @@ import type { Member, Unit } from "./unit.ts";
 
 /** The loaded templates of a configuration. */
 export interface LoadedUnits {
-	/**
-	 * One unit for each standalone template, followed by one for each group. The standalone templates must stay in their
-	 * configured order, because deduplication identifies them by position.
-	 */
+	/** One unit for each standalone template, followed by one for each group. */
 	readonly units: readonly Unit[];
 	/** The templates that are reloaded when their source changes. */
 	readonly replaceable: readonly Replaceable[];

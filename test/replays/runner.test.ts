@@ -4,5 +4,5 @@ import { freshAgent } from "./support.ts";
 import { runnerReplays } from "./tools.ts";
 
 it("the recorded runs of consul-template", { timeout: checksTimeoutMs }, async () => {
-	await expectChecks({ passed: 130 }, ...(await runnerReplays(freshAgent)));
+	await expectChecks({ passed: 129 }, ...(await runnerReplays(freshAgent)));
 });

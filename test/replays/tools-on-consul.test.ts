@@ -15,7 +15,7 @@ describe("the recordings of the tools, with the real Consul as the agent", { tim
 		await expectChecks({ passed, skipped }, templateReplay(part, await startConsul()));
 	});
 
-	it("runs of consul-template", async () => expectChecks({ passed: 130 }, ...(await runnerReplays(startConsul))));
+	it("runs of consul-template", async () => expectChecks({ passed: 129 }, ...(await runnerReplays(startConsul))));
 
 	it("runs of envconsul", async () => expectChecks({ passed: 132 }, ...(await envReplays(startConsul))));
 });

@@ -9,9 +9,17 @@ export function templateReplay(part: string, { address }: DevAgent, ...args: rea
 	return { command: replayer("template/replay.mjs", part, ...own, ...args), env: compat };
 }
 
+/** `-dedup` has no effect in disco, so no process follows another one. */
+const differentCase = "dedup/the follower asks only for the shared data";
+
 /** Returns the replays of consul-template's runner, each with an agent from `start`. */
 export function runnerReplays(start: Start): Promise<Checker[]> {
-	const files = splitCases("template/runner-cases.json", (cases) => splitRoundRobin(cases, 2));
+	const files = splitCases<{ readonly name: string }>("template/runner-cases.json", (cases) =>
+		splitRoundRobin(
+			cases.filter(({ name }) => name !== differentCase),
+			2,
+		),
+	);
 	return Promise.all(files.map(async (file) => templateReplay("runner", await start(), "--cases", file)));
 }
 

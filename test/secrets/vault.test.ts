@@ -230,7 +230,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 	const good = ["-template", `${path("good.in")}:${path("good")}`];
 	const [port, envPort] = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
 	const templateArgs = [
-		...["-dedup", "-announce=changes", "-http", String(port), ...good],
+		...["-announce=changes", "-http", String(port), ...good],
 		...["bad.in", "write.in", "log.hbs"].flatMap((name) => ["-template", `${path(name)}:${path(`${name}.out`)}`]),
 		...["-template", `${path("good.in")}:${path("refused")}`, "-check", "cat {{.Src}}; false"],
 	];

@@ -181,10 +181,8 @@ describe("keys of etcd", () => {
 		}
 	});
 
-	test("refuses unknown sources, and deduplication with etcd", async () => {
+	test("refuses unknown sources", async () => {
 		const unknown = await run("-source", "zookeeper=x", "-once", "-dry");
 		expect(unknown).toMatchObject({ exitCode: 15, stderr: expect.stringContaining("expected etcd=HOST:PORT") });
-		const dedup = await run("-source", source, "-dedup", "-template", `${path("t")}:${path("out")}`);
-		expect(dedup).toMatchObject({ exitCode: 15, stderr: expect.stringContaining("deduplicate") });
 	});
 });

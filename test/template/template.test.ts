@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import type { DevAgent } from "../support/dev-agents.ts";
@@ -197,27 +197,23 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		await shows("out", "new 2");
 	});
 
-	test("with -dedup another program takes over when the leader ends", async () => {
+	test.each([[["-dedup"]], [["-dedup", "-compat"]]])("%j reads its own data, and says so once", async (options) => {
 		await agent.client.kv.put("e2e/shared", "1");
 		file("t", '{{ key "e2e/shared" }}');
+		const started = background(process.execPath, [
+			program,
+			...at,
+			...options,
+			"-template",
+			`${path("t")}:${path("out")}`,
+		]);
+		running.push(started);
 
-		const programs = ["one", "two"].map((name) => {
-			mkdirSync(path(name));
-			const args = [resolve(program), ...at, "-dedup", "-log-level", "info", "-template", `${path("t")}:out`];
-			const started = background(process.execPath, args, { cwd: path(name) });
-			running.push(started);
-			return { name, started };
-		});
-
-		for (const { name } of programs) await shows(`${name}/out`, "1");
-		const leader = await eventually("a leader", () =>
-			programs.find(({ started }) => started.output().includes("(dedup) leader")),
-		);
-		const other = programs.find((each) => each !== leader);
-		await leader.started.stop("SIGTERM");
+		await shows("out", "1");
 		await agent.client.kv.put("e2e/shared", "2");
-		await shows(`${other?.name}/out`, "2");
-		await eventually("the next leader", () => other?.started.output().includes("(dedup) leader"));
+		await shows("out", "2");
+		expect(started.output().match(/deduplicate block have no effect/g)).toHaveLength(1);
+		expect((await agent.client.kv.keys("consul-template/")).value).toEqual([]);
 	});
 
 	test("binary values arrive unchanged", async () => {
