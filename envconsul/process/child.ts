@@ -1,30 +1,18 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { type Child, guardProgram, logKill } from "../../lib/process/child-supervisor.ts";
 import { type Invocation, toInvocation } from "../../lib/process/command.ts";
 import { waitForGroupExit } from "../../lib/process/group.ts";
-import { isProcessOne } from "../../lib/process/process-one.ts";
 import { findCommandProblem, findStartProblem, startAdvice } from "../../lib/process/start-failure.ts";
-import { type ChildExitStatus, type StopScope, SupervisedProgram } from "../../lib/process/supervisor.ts";
-import { startWatchdog } from "../../lib/process/watchdog.ts";
+import { type StopScope, SupervisedProgram } from "../../lib/process/supervisor.ts";
 import type { Command } from "../config/config.ts";
 import type { Variables } from "../variables/environment.ts";
 import { buildExecution } from "./exec-arguments.ts";
 import { findExecutable } from "./executable.ts";
 import { checkSize, checkVariables } from "./start-check.ts";
 
-/** The running command. */
-export interface Child {
-	readonly program: SupervisedProgram;
-	/**
-	 * The first word of the command, if it named an executable file when the command was started. If that file later
-	 * disappears, `checkStart` knows that the word is not a shell builtin.
-	 */
-	readonly fileName: string | undefined;
-	/** Resolves when the program has exited, along with any processes that must stop with it. */
-	readonly ended: Promise<ChildExitStatus>;
-}
-
-interface StartOptions {
+export interface StartOptions {
 	readonly command: Command;
 	readonly variables: Variables;
 	/** disco-env's own PATH, which is used to look up the command. */
@@ -32,17 +20,19 @@ interface StartOptions {
 	/** Which of the command's descendants are stopped together with it. */
 	readonly scope: StopScope;
 	readonly clock: Clock;
+	readonly logger: Logger;
 }
 
 /** Starts a command with exactly these variables. Errors: those of `prepareExecution`. */
 export async function startProgram(options: StartOptions): Promise<SupervisedProgram> {
-	const { command, variables, path, scope, clock } = options;
+	const { command, variables, path, scope, clock, logger } = options;
+	const onKill = logKill(programName(command), logger);
 	const { killSignal, killTimeoutMs } = command;
 	const { shell } = commandInvocation(command);
 	const { file, spawnOptions } = prepareExecution(command, variables, path);
 
 	try {
-		return await SupervisedProgram.start({ ...spawnOptions, shell, scope, killSignal, killTimeoutMs }, clock);
+		return await SupervisedProgram.start({ ...spawnOptions, shell, scope, killSignal, killTimeoutMs, onKill }, clock);
 	} catch (error) {
 		throw startError(file, error);
 	}
@@ -61,7 +51,7 @@ export function checkStart(
 	prepareExecution(command, variables, path);
 
 	const invocation = commandInvocation(command);
-	const wasFile = running?.fileName === invocation.program;
+	const wasFile = running?.wasFile === true && running.name === invocation.program;
 	const searchPath = invocation.shell ? shellSearchPath(variables) : path;
 	const problem = findCommandProblem(invocation, searchPath, wasFile);
 	if (problem !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${problem}`);
@@ -93,29 +83,32 @@ function shellSearchPath(variables: Variables): string | undefined {
 }
 
 /** Starts the main command. Errors: those of `startProgram`. */
-export async function startChild(options: StartOptions, onUnguarded: (error: Error) => void): Promise<Child> {
-	const { command, scope, clock } = options;
-	const name = commandInvocation(command).program;
-	const isFile = findStartProblem(name, shellSearchPath(options.variables)) === undefined;
+export async function startChild(options: StartOptions): Promise<Child> {
+	const { command, scope, clock, logger } = options;
+	const name = programName(command);
+	const { shell, program: word } = commandInvocation(command);
+	const wasFile = findStartProblem(word, shellSearchPath(options.variables)) === undefined;
 	const program = await startProgram(options);
-
-	// If disco-env is killed, the command would keep its variables and its port unnoticed. The kernel already ends
-	// everything with a container's first process.
-	const isGuarded = scope === "tree" && !isProcessOne();
-	const target = commandInvocation(command).shell ? -program.pid : program.pid;
-	const release = isGuarded ? startWatchdog(target, command.killTimeoutMs, onUnguarded) : undefined;
+	if (scope !== "child") guardProgram(program, { ...command, shell, scope }, logger);
 
 	const ended = program.exited.then(async (exit) => {
-		release?.();
 		await program.cleanUp();
 
-		// Give the background jobs of a shell command time to finish their work.
-		const awaitsJobs = commandInvocation(command).shell && scope !== "child";
-		if (awaitsJobs) await waitForGroupExit(program.pid, command.killTimeoutMs, clock);
+		// Give a background job of a shell command time to finish their work.
+		const awaitsJobs = shell && scope !== "child";
+		if (awaitsJobs)
+			await waitForGroupExit(program.pid, command.killTimeoutMs, clock, () =>
+				logKill(`the background jobs of ${name}`, logger)(undefined),
+			);
 		return exit;
 	});
 
-	return { program, ended, fileName: isFile ? name : undefined };
+	return { name, program, wasFile, ended };
+}
+
+/** Returns the program's name without its arguments, which may contain secrets. */
+function programName(command: Command): string {
+	return commandInvocation(command).program || "sh";
 }
 
 /** Determines how to invoke the command. A single word may be a whole command line. */

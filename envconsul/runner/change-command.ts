@@ -217,12 +217,12 @@ export class ChangeCommand {
 		{ timeoutMs, killTimeoutMs }: Config["changeLimits"],
 		graceMs = 0,
 	): Promise<RunResult> {
-		const { path, clock } = this.#dependencies;
+		const { path, clock, logger } = this.#dependencies;
 		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs, splayMs: 0 } as const;
 
 		let program: SupervisedProgram;
 		try {
-			program = await startProgram({ command, variables, path, scope: "descendants", clock });
+			program = await startProgram({ command, variables, path, scope: "descendants", clock, logger });
 		} catch (error) {
 			return { outcome: classifyCommandError(error), reason: `-on-change: ${errorMessage(error)}` };
 		}

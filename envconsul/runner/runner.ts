@@ -3,13 +3,14 @@ import { type Clock, pause, type Random } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { classifyCommandError } from "../../lib/process/attempts.ts";
+import type { Child } from "../../lib/process/child-supervisor.ts";
 import { harmlessRetryDelay } from "../../lib/process/shortage.ts";
 import { mayMeanStop } from "../../lib/process/supervisor.ts";
 import { hasTerminal } from "../../lib/process/terminal-signals.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import type { Command, Config } from "../config/config.ts";
 import { exitCode, exitCodeForChild, exitCodeForError } from "../exit-code.ts";
-import { type Child, checkStart, commandInvocation, startChild } from "../process/child.ts";
+import { checkStart, commandInvocation, startChild } from "../process/child.ts";
 import type { EnvStatus } from "../report/metrics.ts";
 import { LeaseDeadline } from "../rolling/lease-deadline.ts";
 import { openSession, type Session } from "../sources/session.ts";
@@ -248,8 +249,7 @@ class ChildRunner implements Runner {
 		const defaultScope = once ? "descendants" : "tree";
 		const scope = compat ? "child" : defaultScope;
 
-		const onUnguarded = ({ message }: Error) => logger.warn(`the command will outlive a killed disco-env: ${message}`);
-		const start = () => startChild({ command, variables, path, scope, clock }, onUnguarded);
+		const start = () => startChild({ command, variables, path, scope, clock, logger });
 		const child = await this.#startDespiteShortage(start);
 		if (child === undefined) return;
 		this.#child = child;

@@ -22,8 +22,8 @@ export function signalGroup(leader: number, signal: NodeJS.Signals): void {
 	signalProcess(process.platform === "win32" ? leader : -leader, signal);
 }
 
-/** Resolves once no process in the group is running. Any that remain after `timeoutMs` are killed. */
-export function waitForGroupExit(leader: number, timeoutMs: number, clock: Clock): Promise<void> {
+/** Resolves once no process in the group is running. Any that remain after `timeoutMs` are killed, after a call of `onKill`. */
+export function waitForGroupExit(leader: number, timeoutMs: number, clock: Clock, onKill: () => void): Promise<void> {
 	const deadlineMs = clock.monotonicMs() + timeoutMs;
 
 	return new Promise((resolve) => {
@@ -31,6 +31,7 @@ export function waitForGroupExit(leader: number, timeoutMs: number, clock: Clock
 			if (!isGroupRunning(leader)) resolve();
 			else if (clock.monotonicMs() < deadlineMs) clock.after(pollMs, poll);
 			else {
+				onKill();
 				signalGroup(leader, "SIGKILL");
 				resolve();
 			}

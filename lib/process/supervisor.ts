@@ -40,6 +40,8 @@ export interface StopSpec {
 	readonly killSignal: NodeJS.Signals | undefined;
 	/** Time between the kill signal and SIGKILL. */
 	readonly killTimeoutMs: number;
+	/** Called when processes get SIGKILL because that time is over, with the signal that has not stopped them. */
+	readonly onKill?: (ignored: NodeJS.Signals | undefined) => void;
 }
 
 export interface ProgramSpec extends StopSpec {
@@ -139,7 +141,7 @@ export class SupervisedProgram {
 			this.#mayExitUntilMs = this.#clock.monotonicMs() + this.#spec.killTimeoutMs;
 		}
 
-		if (signal === "SIGKILL") this.kill();
+		if (signal === "SIGKILL") this.#killOverdue();
 		else if (terminationSignals.has(signal) || signal === this.#spec.killSignal) this.#terminate(signal);
 		else this.#processes.notify(signal);
 	}
@@ -198,9 +200,15 @@ export class SupervisedProgram {
 		if (hasCrashed || this.wasAskedToExit || this.#stopped !== undefined) await this.stop();
 	}
 
-	/** Sends SIGKILL to all processes. */
-	kill(): void {
+	/** Sends SIGKILL to all processes. Returns whether there were any. */
+	kill(): boolean {
+		const wasRunning = this.#processes.isRunning();
 		this.#processes.kill();
+		return wasRunning;
+	}
+
+	#killOverdue(): void {
+		if (this.kill()) this.#spec.onKill?.(this.#termination?.signal);
 	}
 
 	/**
@@ -222,30 +230,32 @@ export class SupervisedProgram {
 		if (!isShuttingDown && killSignal !== undefined) this.#terminate(killSignal);
 		await this.#termination?.sent;
 
-		await this.#whileRunning(killTimeoutMs, (elapsedMs) => {
+		const isOver = await this.#whileRunning(killTimeoutMs, (elapsedMs) => {
 			const signal = this.#termination?.signal;
 			const isOverdue = elapsedMs > killTimeoutMs / 2;
 			if (signal !== undefined) processes.terminateRest(signal, isOverdue);
 		});
 
 		// Kill whatever is left. The `child` scope imitates envconsul, which does not wait for the killed process to exit.
-		if (this.#spec.scope === "child") processes.kill();
-		else await this.#whileRunning(killWaitMsMax, () => processes.kill());
+		if (isOver) return;
+		this.#killOverdue();
+		if (this.#spec.scope !== "child") await this.#whileRunning(killWaitMsMax, () => processes.kill());
 	}
 
-	/** Repeats a step until no process is left or the timeout expires. */
-	async #whileRunning(timeoutMs: number, step: (elapsedMs: number) => void): Promise<void> {
+	/** Repeats a step until no process is left or the timeout expires. Returns whether none is left. */
+	async #whileRunning(timeoutMs: number, step: (elapsedMs: number) => void): Promise<boolean> {
 		const clock = this.#clock;
 		const beganMs = clock.monotonicMs();
 
 		for (let pollMs = pollMsMin; this.#processes.isRunning(); pollMs = nextPollMs(pollMs)) {
 			const elapsedMs = clock.monotonicMs() - beganMs;
-			if (elapsedMs >= timeoutMs) return;
+			if (elapsedMs >= timeoutMs) return false;
 			step(elapsedMs);
 
 			const paused = pause(Math.min(pollMs, timeoutMs - elapsedMs), clock);
 			await (this.hasExited ? paused : Promise.race([paused, this.exited]));
 		}
+		return true;
 	}
 }
 

@@ -2,6 +2,7 @@ import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
+import { type Child, ChildSupervisor, guardProgram, logKill } from "../../lib/process/child-supervisor.ts";
 import { toInvocation } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
@@ -12,7 +13,7 @@ import {
 	findCommandProblem,
 	findStartProblem,
 } from "../../lib/process/start-failure.ts";
-import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
+import { type ChildExitStatus, mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { logEvents } from "../../protocol/tools/log-events.ts";
 import type { ExecConfig } from "../config/index.ts";
 import { formatCommand } from "../report/progress-log.ts";
@@ -81,14 +82,8 @@ export function createSupervisor(
 	config: ExecConfig | undefined,
 	{ variablesFor, log, explainsExit, onLateFailure }: SupervisorOptions,
 ): Supervisor {
-	let child: SupervisedProgram | undefined;
-	/** The last child that we stopped ourselves. Its exit does not stop disco-template. */
-	let stoppedChild: SupervisedProgram | undefined;
+	const supervisor = new ChildSupervisor(log, { compat: config?.scope === "group" });
 	let hasRun = false;
-	/**
-	 * Whether the first word of the command line was an executable file at the last start, as opposed to a shell builtin.
-	 */
-	let wasFile = false;
 	/** Whether we have forwarded a signal that may stop the program, in which case its exit needs no warning. */
 	let hasForwardedStopSignal = false;
 	let hasForwardedUsr1 = false;
@@ -126,7 +121,7 @@ export function createSupervisor(
 			return undefined;
 		}
 
-		child = undefined;
+		supervisor.forget();
 		if (exit.status !== 0) {
 			const code = exit.signal === null ? "COMMAND_FAILED" : "COMMAND_INTERRUPTED";
 			return new DiscoError(code, `exec: command "${commandText}" ${describeExit(exit)}`);
@@ -142,25 +137,25 @@ export function createSupervisor(
 		if (isCommand) return runToCompletion(exec);
 
 		const environment = variablesFor(exec.environment);
-		const isFile = findStartProblem(toInvocation(exec.command).program, environment["PATH"]) === undefined;
-		let program: SupervisedProgram;
+		let child: Launched | undefined;
 		try {
-			program = await startProgram(exec, environment);
+			child = await supervisor.start(() => launch(exec, environment, log));
 		} catch (error) {
 			const isRetried = exec.mode === "reload-word" || isShortage(error);
 			if (!isRetried || !(error instanceof DiscoError)) throw error;
-			// The previous program has been stopped, so the next attempt is a start and not a restart.
-			child = undefined;
 			return error;
 		}
+		if (child === undefined) return undefined;
 
-		child = program;
-		wasFile = isFile;
-		log.info(`${logEvents.programStarted} ${formatCommand(exec.command)}`);
+		const { program } = child;
+		const startedAtMs = nodeClock.monotonicMs();
+		if (exec.scope !== "group" && exec.mode !== "reload-word") child.guard();
+		log.info(`${logEvents.programStarted} ${child.name}`);
 
-		const outcome = waitForExit(program, exec, environment["PATH"]).then((exit) =>
-			program === stoppedChild ? undefined : handleChildExit(exec, exit),
-		);
+		const outcome = supervisor.ownExit(child).then((exit) => {
+			const details = { requested: program.wasAskedToExit, ranMs: nodeClock.monotonicMs() - startedAtMs };
+			return exit && handleChildExit(exec, { ...explainExit(exit, exec, environment["PATH"]), ...details });
+		});
 		if (exec.mode === "reload-word") {
 			// Make the runner wait, as it does for a template's command, so that the next change does not interrupt a reload.
 			// The result is null if the child is still running when the wait is over.
@@ -170,6 +165,7 @@ export function createSupervisor(
 			]);
 			if (stopping.signal.aborted && !isCommand) return interruptedError(exec);
 			if (earlyOutcome !== null) return earlyOutcome;
+			child.guard();
 		}
 
 		void outcome.then((error) => error && onLateFailure(error));
@@ -177,31 +173,26 @@ export function createSupervisor(
 	}
 
 	function forward(signal: NodeJS.Signals): void {
-		if (child === undefined) return;
+		if (supervisor.child === undefined) return;
 		hasForwardedStopSignal ||= mayMeanStop(signal, config?.killSignal);
 		hasForwardedUsr1 ||= signal === "SIGUSR1";
 
 		// After a stop request, neither a restart in progress nor a later change may start a new program. The scope
 		// `group` is exempt, because it imitates consul-template, which only forwards the signal.
-		const isRestarting = child === stoppedChild;
+		const isRestarting = supervisor.phase === "replacing";
 		const isStop = signal === "SIGTERM" || (isRestarting && mayMeanStop(signal, config?.killSignal));
 		const isFinal = isStop && config?.scope !== "group";
 		if (isFinal) stopping.abort();
 
 		if (isFinal && isRestarting) onEnded(interruptedStatus);
-		else child.forward(signal);
-	}
-
-	async function stopChild(): Promise<void> {
-		stoppedChild = child;
-		await (child?.hasExited === true ? child.cleanUp() : child?.stop());
+		else supervisor.forward(signal);
 	}
 
 	/**
 	 * Restarts the program. It first checks that the program can be started again, so that a broken command line does not
 	 * take down the running one.
 	 */
-	async function restart(exec: ExecConfig): Promise<DiscoError | undefined> {
+	async function restart(exec: ExecConfig, { wasFile }: Child): Promise<DiscoError | undefined> {
 		const invocation = toInvocation(exec.command);
 		const obstacle = findCommandProblem(invocation, variablesFor(exec.environment)["PATH"], wasFile);
 		if (obstacle !== undefined) {
@@ -211,11 +202,11 @@ export function createSupervisor(
 			);
 		}
 
-		await stopChild();
+		await supervisor.vacate();
 		return start(exec);
 	}
 
-	async function reload(program: SupervisedProgram, signal: NodeJS.Signals, commandText: string): Promise<void> {
+	async function reload({ program, name: commandText }: Child, signal: NodeJS.Signals): Promise<void> {
 		if (await program.reload(signal)) log.info(`sent ${signal} to program: ${commandText}`);
 		else
 			log.warn(
@@ -231,27 +222,27 @@ export function createSupervisor(
 			if (hasRun && config.splayMs > 0) await pause(nodeRandom.next() * config.splayMs, nodeClock, stopping.signal);
 			hasRun = true;
 
-			// A forwarded signal may be stopping the program, which must then not be reloaded or restarted. `child` is
-			// checked again after the wait, because it is cleared if it turns out to have been a command.
-			const isExiting = config.scope !== "group" && child !== undefined && !(await child.survivesForwardedSignal());
-			if (stopping.signal.aborted || (isExiting && child !== undefined)) return undefined;
+			// The child is looked up after the wait, because it is forgotten if it turns out to have been a command.
+			const isLeaving = await supervisor.isLeaving();
+			const { child } = supervisor;
+			if (stopping.signal.aborted || (isLeaving && child !== undefined)) return undefined;
 
 			if (child === undefined) return start(config);
-			if (config.reloadSignal === undefined) return restart(config);
-			if (config.reloadSignal !== "none") await reload(child, config.reloadSignal, formatCommand(config.command));
+			if (config.reloadSignal === undefined) return restart(config, child);
+			if (config.reloadSignal !== "none") await reload(child, config.reloadSignal);
 			return undefined;
 		},
 
 		skipStart() {
 			hasRun = true;
 		},
-		started: () => child !== undefined,
+		started: () => supervisor.child !== undefined,
 		mayBeStopping: () => hasForwardedStopSignal || hasForwardedUsr1,
 		signal: forward,
 
 		async stop() {
 			stopping.abort();
-			await stopChild();
+			await supervisor.stop();
 			// With -once, the session waits only for `ended`, so it must be resolved here.
 			onEnded(0);
 		},
@@ -262,34 +253,30 @@ function interruptedError({ command }: ExecConfig): DiscoError {
 	return new DiscoError("COMMAND_INTERRUPTED", `exec: command "${formatCommand(command)}" was interrupted by shutdown`);
 }
 
+interface Launched extends Child {
+	/** Makes the child stop if disco-template is killed. A short command is left to finish its reload instead. */
+	guard(): void;
+}
+
 /** Starts the supervised program. Error: `EXEC_FAILED`. */
-async function startProgram(exec: ExecConfig, env: Readonly<Record<string, string>>): Promise<SupervisedProgram> {
-	const { file, args, shell, displayText: commandText } = toInvocation(exec.command);
+async function launch(exec: ExecConfig, env: Readonly<Record<string, string>>, log: Logger): Promise<Launched> {
+	const { file, args, shell, program: word, displayText } = toInvocation(exec.command);
 	const { scope, killSignal, killTimeoutMs } = exec;
+	const name = formatCommand(exec.command);
+	const wasFile = findStartProblem(word, env["PATH"]) === undefined;
+	const spec = { file, args, env, shell, scope, killSignal, killTimeoutMs, onKill: logKill(name, log) };
 
 	try {
-		return await SupervisedProgram.start({ file, args, env, shell, scope, killSignal, killTimeoutMs }, nodeClock);
+		const program = await SupervisedProgram.start(spec, nodeClock);
+		return { name, program, wasFile, ended: program.exited, guard: () => guardProgram(program, spec, log) };
 	} catch (error) {
 		const reason = explainStartFailure(file, { code: errorCode(error), message: errorMessage(error) }, env["PATH"]);
-		throw new DiscoError("EXEC_FAILED", `exec "${commandText}": ${reason}`, { cause: error });
+		throw new DiscoError("EXEC_FAILED", `exec "${displayText}": ${reason}`, { cause: error });
 	}
 }
 
-async function waitForExit(
-	program: SupervisedProgram,
-	{ command }: ExecConfig,
-	path: string | undefined,
-): Promise<ChildExit> {
-	const startedAtMs = nodeClock.monotonicMs();
-	const { code, signal } = await program.exited;
-
-	return {
-		status: code ?? 255,
-		signal,
-		requested: program.wasAskedToExit,
-		ranMs: nodeClock.monotonicMs() - startedAtMs,
-		advice: exitAdvice(toInvocation(command), code, path),
-	};
+function explainExit({ code, signal }: ChildExitStatus, { command }: ExecConfig, path: string | undefined) {
+	return { status: code ?? 255, signal, advice: exitAdvice(toInvocation(command), code, path) };
 }
 
 /**

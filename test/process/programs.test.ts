@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
+import { readProcFile } from "../../lib/process/process-table.ts";
 import { whileRunning } from "../support/programs.ts";
 import { basicRows, testServers } from "./tool-tests.ts";
 
@@ -18,6 +19,27 @@ test.each(["su -c", "runuser -u root -- sh -c"])("behind %s, a program gets its 
 	await once(tool.child, "close");
 	expect(tool.output()).toContain("finished");
 });
+
+test.each(["env", "template"] as const)(
+	"a killed disco-%s stops its program, but not a detached proxy",
+	async (name) => {
+		const script = "(setsid sleep 1000 >/dev/null 2>&1 &); trap '' TERM; echo working; exec sleep 1001";
+		const exec = { command: ["./app.sh"], kill_timeout: "1s" };
+		const config = name === "env" ? { exec, prefix: [{ path: "app" }] } : { exec };
+		const tool = startTool(name, "words", config, { "app.sh": `#!/bin/sh\n${script}\n` });
+		await whileRunning(
+			[tool],
+			"the start",
+			() => tool.output().includes("working") && tool.output().includes("started"),
+		);
+
+		tool.signal("SIGKILL");
+		await once(tool.child, "close");
+		expect(tool.output()).toMatch(/with SIGKILL because its supervisor has died.*make it exit on that signal/);
+		const commandLines = () => tool.processes().map(({ pid }) => readProcFile(pid, "cmdline"));
+		await expect.poll(commandLines).toEqual([["sleep", "1000", ""].join("\0")]);
+	},
+);
 
 /** Reads a line from the terminal, and then reports who sends it SIGINT. The kernel appears as PID 0. */
 const interactive = `import signal
