@@ -26,12 +26,11 @@ export interface AttemptSettings {
 	 * runs at the next start of the tool.
 	 */
 	readonly retries: boolean;
-	/** Whether neither the ten minutes nor the limit for unknown outcomes apply, because the command can do no harm. */
-	readonly isEndless?: boolean;
 	readonly record?: AttemptRecord | undefined;
 }
 
-const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
+/** The delays between the runs of a command. */
+export const commandRetryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /** How long a failed command is retried, counted from its first failure. */
 const retryPeriodMs = 600_000;
 /** The maximum number of attempts from the first one with an unknown outcome. */
@@ -61,7 +60,7 @@ export function classifyCommandError(error: unknown): "failed" | "unknown" | "un
  */
 export class CommandAttempts {
 	readonly #settings: AttemptSettings;
-	readonly #backoff = new Backoff(retryDelay);
+	readonly #backoff = new Backoff(commandRetryDelay);
 	readonly #unstartedBackoff = new Backoff(harmlessRetryDelay);
 	#firstFailureAtMs: number | undefined;
 	/** The number of attempts that count toward the limit: the first one with an unknown outcome, and all after it. */
@@ -84,21 +83,24 @@ export class CommandAttempts {
 
 	/**
 	 * Records an unsuccessful attempt. Returns the delay before the next attempt, or undefined if this was the last one.
+	 * With `isEndless`, neither the ten minutes nor the limit for unknown outcomes apply.
 	 */
-	async end(outcome: "failed" | "unknown" | "unstarted"): Promise<number | undefined> {
-		const { clock, retries, isEndless, record } = this.#settings;
+	async end(outcome: "failed" | "unknown" | "unstarted", { isEndless = false } = {}): Promise<number | undefined> {
+		const { clock, retries, record } = this.#settings;
 		if (outcome === "unstarted") {
 			await record?.write(this.#attemptsUsed);
 			return this.#unstartedBackoff.nextMs();
 		}
 
+		if (isEndless) return retries ? this.#backoff.nextMs() : undefined;
+
 		// `begin` has already stored this attempt as used. Undo that after a plain failure, which may be retried freely.
-		const countsTowardLimit = !isEndless && (outcome === "unknown" || this.#attemptsUsed > 0);
+		const countsTowardLimit = outcome === "unknown" || this.#attemptsUsed > 0;
 		if (countsTowardLimit) this.#attemptsUsed++;
 		else await record?.write(0);
 
 		this.#firstFailureAtMs ??= clock.monotonicMs();
-		const isRetryPeriodOver = !isEndless && clock.monotonicMs() - this.#firstFailureAtMs >= retryPeriodMs;
+		const isRetryPeriodOver = clock.monotonicMs() - this.#firstFailureAtMs >= retryPeriodMs;
 		return !retries || this.isExhausted || isRetryPeriodOver ? undefined : this.#backoff.nextMs();
 	}
 }

@@ -70,7 +70,7 @@ export class ExecRuns {
 	/** Makes the command due for a repair. */
 	beginRepair(repair: Repair): void {
 		const { clock, retriesCommands: retries } = this.#settings;
-		this.#attempts = new CommandAttempts({ clock, retries, isEndless: repair.isDown });
+		this.#attempts = new CommandAttempts({ clock, retries });
 		this.retry.beginRepair(repair);
 	}
 
@@ -88,7 +88,9 @@ export class ExecRuns {
 		const isStopping = this.#options.isStopping();
 		this.#options.onError(error);
 
-		const pauseMs = await this.#attempts?.end(isStopping ? "unknown" : classifyCommandError(error));
+		const pauseMs = await this.#attempts?.end(isStopping ? "unknown" : classifyCommandError(error), {
+			isEndless: this.retry.isRestart,
+		});
 		this.retry.failed(error, isStopping ? undefined : pauseMs);
 		if (pauseMs === undefined && !isStopping) this.#settings.onError(lastAttemptError("exec"));
 	}

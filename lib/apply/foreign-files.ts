@@ -1,0 +1,172 @@
+import { readFile, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { errorCode, errorMessage } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+import { writeFileAtomic } from "../node/atomic-file.ts";
+import { resolveDestination } from "../node/destination.ts";
+
+/** How often a tool compares its files with what it has written. An unchanged file costs one `stat`. */
+export const comparisonIntervalMs = 30_000;
+/** How many comparisons in a row may find the same text replaced. Each rewrite can restart a program. */
+const rewritesMax = 3;
+/** A larger foreign file is not read. */
+const foreignBytesMax = 256 * 1024 * 1024;
+
+export interface FileAttributes {
+	readonly mode: number;
+	readonly uid: number;
+	readonly gid: number;
+}
+
+interface Entry<Content> {
+	readonly content: Content;
+	readonly isStream: boolean;
+	attributes: FileAttributes;
+	/** Changes whenever the file does. It is empty if there is no file. */
+	stamp: string;
+	rewrites: number;
+}
+
+/** Knows the files that a tool has written, and notices when somebody else changes or deletes one. */
+export class WrittenFiles<Content> {
+	readonly #entries = new Map<string, Entry<Content>>();
+	readonly #bytesOf: (content: Content) => Uint8Array;
+	readonly #log: Logger;
+
+	constructor(bytesOf: (content: Content) => Uint8Array, log: Logger) {
+		this.#bytesOf = bytesOf;
+		this.#log = log;
+	}
+
+	/** Records that the file has this content now. */
+	async record(path: string, content: Content, { isStream = false } = {}): Promise<void> {
+		const found = await inspect(path);
+		const previous = this.#entries.get(path);
+		const isRewrite = previous !== undefined && previous.rewrites > 0 && this.#isEqual(previous.content, content);
+		if (found !== undefined)
+			this.#entries.set(path, { content, isStream, ...found, rewrites: isRewrite ? previous.rewrites : 0 });
+	}
+
+	forget(path: string): void {
+		this.#entries.delete(path);
+	}
+
+	/** Returns what was last written to the file, and whether somebody else has changed or deleted it since. */
+	async look(path: string) {
+		const entry = this.#entries.get(path);
+		if (entry === undefined) return undefined;
+
+		const isForeign = await this.#isForeign(path, entry);
+		return { content: entry.content, attributes: entry.attributes, isForeign };
+	}
+
+	/** Makes the periodic comparison. Returns the foreign files, and whether any of them may be written again. */
+	async compare(
+		paths: readonly string[],
+	): Promise<{ readonly foreign: readonly string[]; readonly mayRewrite: boolean }> {
+		const foreign: string[] = [];
+		let mayRewrite = false;
+
+		for (const path of paths) {
+			const entry = this.#entries.get(path);
+			if (entry === undefined) continue;
+
+			if (await this.#isForeign(path, entry)) {
+				foreign.push(path);
+				mayRewrite ||= entry.rewrites < rewritesMax;
+			} else entry.rewrites = 0;
+		}
+		return { foreign, mayRewrite };
+	}
+
+	/** Says that a foreign file is about to be replaced, and keeps its text as `.NAME.foreign`. */
+	async keepForeign(path: string): Promise<void> {
+		const entry = this.#entries.get(path);
+		if (entry === undefined) return;
+		entry.rewrites++;
+
+		const found = await inspect(path);
+		if (found === undefined) return this.#log.warn(`${path} was deleted by somebody else; writing it again`);
+
+		// Either text may have secrets, so the copy is no more readable than either file.
+		const copy = join(dirname(path), `.${basename(path)}.foreign`);
+		const { uid, gid, mode } = found.attributes;
+		const options = {
+			mode: mode & entry.attributes.mode & 0o666,
+			...(process.getuid?.() === 0 && { owner: { uid, gid } }),
+		};
+		const result = await readForeign(path)
+			.then((bytes) => writeFileAtomic(copy, bytes, options))
+			.then(
+				() => `its text is kept in ${copy}`,
+				(error: unknown) => `its text cannot be kept: ${errorMessage(error)}`,
+			);
+		this.#log.warn(`${path} was changed by somebody else; writing it again, and ${result}`);
+	}
+
+	/**
+	 * Returns a function to call after each run of the command for these files. A command such as `mv` or `sed -i` changes
+	 * its file every time, which is no foreign change. A change during a single later run is one.
+	 */
+	allowEditsByCommand(paths: () => readonly string[]): () => Promise<void> {
+		let hadEdited = true;
+		return async () => {
+			const edited: string[] = [];
+			for (const path of paths()) if ((await this.look(path))?.isForeign) edited.push(path);
+
+			for (const path of hadEdited ? edited : []) {
+				const entry = this.#entries.get(path);
+				if (entry !== undefined) entry.stamp = (await inspect(path))?.stamp ?? "";
+			}
+			hadEdited = edited.length > 0;
+		};
+	}
+
+	async #isForeign(path: string, entry: Entry<Content>): Promise<boolean> {
+		// The metadata of a device or pipe does not reflect what was written to it.
+		if (entry.isStream) return false;
+
+		const found = await inspect(path);
+		if ((found?.stamp ?? "") === entry.stamp) return false;
+
+		// `touch`, `chmod` or a copy of the directory changes only the stamp.
+		const ours = this.#bytesOf(entry.content);
+		const bytes = found?.size === ours.length ? await readFile(path).catch(() => undefined) : undefined;
+		if (found === undefined || bytes?.equals(ours) !== true) return true;
+
+		entry.stamp = found.stamp;
+		entry.attributes = found.attributes;
+		return false;
+	}
+
+	#isEqual(one: Content, other: Content): boolean {
+		return one === other || Buffer.compare(this.#bytesOf(one), this.#bytesOf(other)) === 0;
+	}
+}
+
+/** Words the problem of files that have used up their rewrites. */
+export function explainForeignFiles([path]: readonly string[]): string {
+	return `another program keeps changing ${path}, so it is left alone until the next change; stop that program, or give it a copy of the file`;
+}
+
+/** Returns undefined if the file is missing or out of reach. A write then reports why. */
+async function inspect(path: string) {
+	const info = await stat(path, { bigint: true }).catch((error: unknown) => {
+		if (errorCode(error) === undefined) throw error;
+	});
+	if (info === undefined) return undefined;
+
+	return {
+		stamp: `${info.ino} ${info.size} ${info.mtimeNs} ${info.ctimeNs} ${info.uid} ${info.gid}`,
+		size: Number(info.size),
+		attributes: { mode: Number(info.mode) & 0o7777, uid: Number(info.uid), gid: Number(info.gid) },
+	};
+}
+
+/** Another user's symbolic link must not make us copy the file that it leads to. */
+async function readForeign(path: string): Promise<Buffer> {
+	const target = resolveDestination(path);
+	if (target.isStream || (await stat(target.path)).size > foreignBytesMax)
+		throw new Error("it is no regular file of at most 256 MiB");
+	return readFile(target.path);
+}
