@@ -12,6 +12,14 @@ const proxyStatuses = [408, 502, 503, 504, 524];
  * means that it was not a blocking query.
  */
 export function mayBeCutOff(error: unknown, index: number, elapsedMs: number): boolean {
-	if (index === 0 || elapsedMs < quietMsMin) return false;
+	return index !== 0 && elapsedMs >= quietMsMin && isConnectionFailure(error);
+}
+
+/** Returns whether a query got no response from the agent, which may then have been replaced by one with other data. */
+export function isLost(error: unknown): boolean {
+	return isConnectionFailure(error) || isClientError(error, "REQUEST_TIMEOUT");
+}
+
+function isConnectionFailure(error: unknown): boolean {
 	return isClientError(error, "AGENT_UNREACHABLE") || proxyStatuses.some((status) => isHttpStatus(error, status));
 }

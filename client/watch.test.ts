@@ -78,6 +78,7 @@ async function follow(script: readonly Step[], options: Partial<WatchOptions> = 
 }
 
 const down = new DiscoError("AGENT_UNREACHABLE", "down", { retryable: true });
+const badGateway = new HttpStatusError(502, "", "bad gateway");
 const denied = new DiscoError("HTTP_STATUS", "denied");
 
 test("yields the first response, and then each one with a new index", async () => {
@@ -146,6 +147,16 @@ test("does not block after an outage, because the agent may have lost its data a
 	]);
 	expect(asked).toEqual([0, 90, 0, 0, 5, 0, 5, 6]);
 	expect(given).toEqual(["old", "new", "another, by chance of the same index", "next"]);
+});
+
+test.each([
+	["a timeout", [new DiscoError("REQUEST_TIMEOUT", "no response", { retryable: true })]],
+	["an outage behind a proxy", [badGateway, badGateway]],
+])("does not block after a query was lost in %s", async (_name, errors) => {
+	const failures = errors.map((error) => ({ error, tookMs: 1_000 }));
+	const { asked, given } = await follow([{ index: 9, value: "old" }, ...failures, { index: 9, value: "new" }]);
+	expect(asked.slice(-2)).toEqual([0, 9]);
+	expect(given).toEqual(["old", "new"]);
 });
 
 test("ends with errors that a retry cannot fix, unless onError decides otherwise", async () => {

@@ -1,6 +1,7 @@
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, it } from "vitest";
+import { quietMsMin } from "../cut-off.ts";
 import { type ClientOptions, createClient } from "../index.ts";
 
 const open: { close(): void }[] = [];
@@ -19,6 +20,18 @@ async function serve(listener: RequestListener, options: ClientOptions = {}) {
 	open.push(client, { close: () => server.closeAllConnections() }, server);
 	return { client, address, server, seen };
 }
+
+it("does not send a query again with its index if it was lost while it waited", async () => {
+	const urls: unknown[] = [];
+	const { client } = await serve((request, response) => {
+		if (urls.push(request.url) === 2) setTimeout(() => request.socket.destroy(), quietMsMin + 50);
+		else response.end("[]");
+	});
+
+	await client.catalog.nodes();
+	await expect(client.catalog.nodes({ index: 7 })).rejects.toMatchObject({ code: "AGENT_UNREACHABLE" });
+	expect(urls).toHaveLength(2);
+});
 
 it("sends a request again if its kept connection was closed, and cancels one on demand", async () => {
 	let requests = 0;
