@@ -105,6 +105,8 @@ export const toolProblemCodes = [
 	"routes-stale",
 	/** The registrator cannot reach Docker, so its services may be out of date. */
 	"docker-unreachable",
+	/** Docker lists a running container, but cannot inspect it. */
+	"inspection-failed",
 	/** The registry rejected a service that the registrator tried to register. */
 	"registration-refused",
 	/** Docker keeps restarting a container. */

@@ -33,7 +33,7 @@ export interface StatusSource {
  * Starts the status server, which is read-only and exposes no secrets. Error: `HTTP_LISTEN`.
  *
  * - `/health`: the process is running.
- * - `/ready`: the containers have been listed, Docker's events are arriving, and the registry is reachable.
+ * - `/ready`: the containers have been listed and inspected, Docker's events are arriving, and the registry is reachable.
  * - `/metrics`: Prometheus metrics.
  * - `/state`: containers and services as JSON.
  */
@@ -78,6 +78,7 @@ async function notReadyReasons({ status, isResponding, address }: StatusSource):
 	if (!dockerConnected) reasons.push(`not connected to ${address}`);
 	else if (!(await isResponding())) reasons.push(`${address} is not responding`);
 	if (!dockerListed) reasons.push("the containers have not been listed yet");
+	if (status.uninspected.size > 0) reasons.push("a running container cannot be inspected");
 	if (!registryReachable) reasons.push("the registry cannot be reached");
 	return reasons;
 }

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
+import { pause } from "../../lib/env/index.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
@@ -578,5 +579,56 @@ describe("a container in the network of another one", () => {
 		docker.leaveNetworks("vpn");
 		await clock.advanceAsync(0);
 		expect(entries()).toEqual([]);
+	});
+});
+
+describe("containers that Docker cannot inspect", () => {
+	/** Inspections of the containers in `broken` fail after `delayMs`. */
+	function setUpBroken(names: readonly string[], delayMs: number) {
+		const status = createStatus();
+		const world = setUp({ status });
+		const broken = new Set(names);
+
+		const inspect = world.docker.inspect.bind(world.docker);
+		world.docker.inspect = async (id) => {
+			if (!broken.has(id)) return inspect(id);
+			await pause(delayMs, world.clock);
+			throw new DiscoError("DOCKER_UNREACHABLE", "no response");
+		};
+		for (const name of names) world.docker.start(name);
+
+		const problems = async (afterMs: number) => {
+			await world.clock.advanceAsync(afterMs);
+			return buildAnnouncedState([{ status, overview: () => undefined }]).Problems?.map(({ Code }) => Code);
+		};
+		return { ...world, broken, problems };
+	}
+
+	test.each(["recovers", "stops"])("are a problem until the container %s", async (end) => {
+		const { docker, start, broken, problems } = setUpBroken(["a"], 10);
+		await start();
+		expect([await problems(100), await problems(60_000)]).toEqual([["inspection-failed"], ["inspection-failed"]]);
+
+		if (end === "stops") docker.die("a");
+		else broken.clear();
+		expect(await problems(11_000)).toEqual([]);
+	});
+
+	test("do not delay the others if they hang", async () => {
+		const hung = Array.from({ length: 20 }, (_, at) => `hung${at}`);
+		const { docker, backend, clock, start, entries, problems } = setUpBroken(hung, 30_000);
+		const gone = toRegistryEntry(registration("gone", 9));
+		backend.entries.set(gone.key, gone);
+		docker.start("a", { hostPort: 8001 });
+		await start();
+		await clock.advanceAsync(2_000);
+		expect(entries()).toEqual(["host:a:80@8001"]);
+		expect(await problems(40_000)).toEqual(["inspection-failed"]);
+
+		for (let second = 0; second < 70; second++) {
+			docker.start(`b${second}`, { hostPort: 9000 + second });
+			await clock.advanceAsync(1_000);
+			expect(entries()).toHaveLength(second + 2);
+		}
 	});
 });

@@ -25,6 +25,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["http3-unavailable", "warning"],
 	["link-down", "warning"],
 	["routes-stale", "warning"],
+	["inspection-failed", "warning"],
 	["crash-loop", "warning"],
 	["container-crashed", "warning"],
 	["balancer-silent", "warning"],
