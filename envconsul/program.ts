@@ -1,5 +1,6 @@
 import { rmSync, writeFileSync, writeSync } from "node:fs";
-import { clientOptionsFromEnvironment, withToolAccess } from "../client/index.ts";
+import { clientOptionsFromEnvironment, createClient, withToolAccess } from "../client/index.ts";
+import { announceRefusedStart, describeCause, describeRefusedReload } from "../client/refusals.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { openSyslog } from "../lib/log/syslog.ts";
@@ -12,7 +13,7 @@ import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { oneLine } from "../lib/text/index.ts";
 import { limitMessage } from "../lib/text/limit-message.ts";
 import { type CommandLine, parseCommandLine, usage } from "./config/command-line.ts";
-import { buildConfig, type Config, mergeLayers } from "./config/config.ts";
+import { buildClientOptions, buildConfig, type Config, mergeLayers } from "./config/config.ts";
 import { findIneffectiveSettings } from "./config/ineffective-settings.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
 import { type Runner, startRunner } from "./runner/runner.ts";
@@ -42,7 +43,10 @@ export async function runProgram(args: readonly string[]): Promise<number> {
 }
 
 async function runUntilExit(commandLine: CommandLine): Promise<number> {
-	const { config, warnings } = await readConfig(commandLine);
+	const { config, warnings } = await readConfig(commandLine).catch(async (error: unknown) => {
+		await reportInvalidConfig(commandLine, error);
+		throw error;
+	});
 
 	const syslog = config.syslog && openSyslog(config.syslog.facility, printError, config.syslog.name);
 	const baseLogger = createLogger({
@@ -88,14 +92,17 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 			},
 		});
 
+		let { origin } = config;
 		listenToSignals(runner, config, async () => {
 			try {
 				const next = await readConfig(commandLine);
 				for (const warning of next.warnings) logger.warn(warning);
 				runner.reload(next.config);
+				({ origin } = next.config);
 			} catch (error) {
 				// An invalid configuration file must not stop the running child.
 				logger.error(`configuration not reloaded: ${errorMessage(error)}`);
+				if (origin !== undefined) origin.refusal = describeRefusedReload(error);
 			}
 		});
 		preventOrphanedChild(runner, config.compat);
@@ -149,7 +156,7 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 	const layer = mergeLayers([...files, commandLine.layer]);
 	const config = buildConfig(layer, {
 		environment: process.env,
-		client: clientOptionsFromEnvironment(withLegacyToken(process.env), { followsTokenFile: true }),
+		client: readClientOptions(),
 		once: commandLine.once,
 		compat: commandLine.compat,
 	});
@@ -157,7 +164,25 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 
 	// Add the user's token to the client options only. It is not put in the environment, so the child never sees it.
 	const client = withToolAccess(config.client, process.env);
-	return { config: { ...config, client }, warnings: [...warnings, ...findIneffectiveSettings(layer, config)] };
+	return {
+		config: { ...config, client, origin: { paths: commandLine.configPaths } },
+		warnings: [...warnings, ...findIneffectiveSettings(layer, config)],
+	};
+}
+
+function readClientOptions() {
+	return clientOptionsFromEnvironment(withLegacyToken(process.env), { followsTokenFile: true });
+}
+
+/** Tells the agent that the configuration files cannot be loaded. Only flags and variables then say where it is. */
+async function reportInvalidConfig({ once, compat, layer, configPaths }: CommandLine, error: unknown): Promise<void> {
+	if (once || compat) return;
+
+	const openClient = () => createClient(withToolAccess(buildClientOptions(layer, readClientOptions()), process.env));
+	await announceRefusedStart(
+		{ name: "disco-env", cause: describeCause(error), configPaths, destinations: [] },
+		openClient,
+	);
 }
 
 /**

@@ -39,6 +39,8 @@ export interface Command {
 export interface Config {
 	/** How to connect to the agent. */
 	readonly client: ClientOptions;
+	/** The paths from `-config`, and the problem if their files have been refused since this configuration was read. */
+	readonly origin?: { readonly paths: readonly string[]; refusal?: string };
 	/** How to connect to Vault. */
 	readonly secrets: VaultConfig;
 	/** The sources of the variables. Later sources override earlier ones. */
@@ -379,7 +381,7 @@ function tokenOptions(layer: Layer, { token, tokenFile }: ClientOptions): Pick<C
  * Combines the agent settings from the configuration with those from environment variables (the second argument). The
  * configuration takes precedence.
  */
-function buildClientOptions(layer: Layer, { token, tokenFile, ...environment }: ClientOptions): ClientOptions {
+export function buildClientOptions(layer: Layer, { token, tokenFile, ...environment }: ClientOptions): ClientOptions {
 	const { address } = layer.consul ?? {};
 	const ssl = layer.consul?.ssl ?? layer.ssl;
 	const basicAuth = configuredBasicAuth(layer);

@@ -1,4 +1,5 @@
 import { type Client, createClient, refuseHiddenReads } from "../../client/index.ts";
+import { identifyConfiguration } from "../../client/refusals.ts";
 import { type Clock, createQuiescence, type Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
@@ -71,8 +72,13 @@ export function openSession(options: {
 	const tool = {
 		name: "disco-env",
 		version: async () => (await import("../../lib/version.ts")).version,
-		// A denial does not affect `/ready`, because the expiry of a shared token would fail all instances together.
-		state: () => announcedState(config, responses, lastChange, options.problem() ?? [...denials.values()][0]),
+		configuration: identifyConfiguration(config.origin?.paths ?? []),
+		state() {
+			// A denial does not affect `/ready`, because the expiry of a shared token would fail all instances together.
+			const state = announcedState(config, responses, lastChange, options.problem() ?? [...denials.values()][0]);
+			const refusal = state.Ready ? config.origin?.refusal : undefined;
+			return refusal === undefined ? state : { ...state, Ready: false, Summary: refusal };
+		},
 	};
 
 	// Only a long-running disco-env announces its state to the agent, which shows it in the web UI.

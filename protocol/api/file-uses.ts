@@ -32,11 +32,13 @@ export function findFileUses(tools: readonly Tool[], entry: Instance): readonly 
 }
 
 function judge(
-	{ State, LeftOut }: ToolFile,
+	{ State, IsUnknown, LeftOut }: ToolFile,
 	node: string,
 	uses: readonly Use[],
 	entry: Instance,
 ): Pick<FileUse, "State" | "Reason"> {
+	if (IsUnknown)
+		return { State: "unknown", Reason: "the state of the file is unknown, because its tool cannot report" };
 	if (State !== "rendered") return { State: "unknown", Reason: "the file is not up to date" };
 	if (LeftOut === undefined) return { State: "unknown", Reason: "its tool does not report its instances" };
 

@@ -63,6 +63,8 @@ export interface ToolFile {
 	 * `stale`: the data is too old.
 	 */
 	readonly State: "rendered" | "waiting" | "failed" | "stale";
+	/** Set together with `stale` if the tool's reports no longer arrive, so that the real state is unknown. */
+	readonly IsUnknown?: boolean;
 	/** The data that is still missing, each with the reason. */
 	readonly WaitsFor: readonly string[];
 	readonly Uses: readonly Use[];
@@ -177,6 +179,10 @@ export interface Announcement {
 	readonly Containers?: readonly ComposeContainer[];
 	/** A promise that the tool announces itself without this field before it stops on purpose. */
 	readonly SaysGoodbye?: boolean;
+	/** The paths of the tool's configuration files, by which the agent recognizes its successor. */
+	readonly Configuration?: string;
+	/** The tool exits because of the failure in `Summary`. The agent keeps that as a warning until a successor runs. */
+	readonly HasExited?: boolean;
 	/**
 	 * The time of the announcement by the tool's clock, in milliseconds since the Unix epoch. Required with `Changes`.
 	 */
@@ -210,7 +216,11 @@ export interface ReceivedAnnouncement extends Omit<Announcement, "Problems"> {
  * An element of `/v1/disco/tools`: a tool whose announcement has not expired, or a balancer or registrator that has
  * recently stopped reporting.
  */
-export interface Tool extends Omit<ReceivedAnnouncement, "Clock" | "ValidMs" | "Updates" | "Kept" | "SaysGoodbye"> {
+export interface Tool
+	extends Omit<
+		ReceivedAnnouncement,
+		"Clock" | "ValidMs" | "Updates" | "Kept" | "SaysGoodbye" | "Configuration" | "HasExited"
+	> {
 	/** The node whose agent the tool uses. */
 	readonly Node: string;
 	/** IP address of the tool. */

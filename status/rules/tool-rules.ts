@@ -35,8 +35,10 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 /** Rules about the status that tools (balancers, registrators and template runners) announce to their agents. */
 export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	(facts, nowMs) => {
-		const otherTools = facts.tools.filter((tool) => !isBalancer(tool));
-		const lostMachines = new Set([...findLostMachines(facts), ...findSparedMachines(facts)]);
+		const spared = findSparedMachines(facts);
+		const isSwitchedOff = ({ Node, Files }: Tool) => spared.includes(Node) && Files.some(({ IsUnknown }) => IsUnknown);
+		const otherTools = facts.tools.filter((tool) => !isBalancer(tool) && !isSwitchedOff(tool));
+		const lostMachines = new Set([...findLostMachines(facts), ...spared]);
 		return [...facts.balancers, ...otherTools].flatMap((tool) => findToolProblems(tool, lostMachines, nowMs));
 	},
 ];

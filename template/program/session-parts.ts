@@ -20,6 +20,8 @@ export interface SessionOptions {
 	readonly strict: boolean;
 	readonly secrets: ProcessSecrets;
 	readonly plugin: BalancerPlugin;
+	/** The paths from `-config`. */
+	readonly configPaths?: readonly string[];
 	/** Receives the output of `-dry`. By default, it goes to standard output. */
 	readonly print?: (text: string) => void;
 	/** Called with every value that arrives. */
@@ -53,6 +55,8 @@ export interface PreparedSession extends Dependencies, LoadedUnits {
 	readonly runner: Runner;
 	/** Set while the template sources are being watched. */
 	hotReload?: SourceWatch;
+	/** Set if the configuration that was to replace this session has been refused. */
+	refusedReload?: string;
 }
 
 /** Returns whether a template is reloaded when its source changes. */

@@ -17,7 +17,7 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 	// A template that waits or has failed gives a more precise reason.
 	const isRendered = reports.every(({ state }) => state === "rendered");
 	const nginxProblem = isRendered ? session.nginx.problem() : undefined;
-	const problem = isRendered ? (nginxProblem ?? findDenial(session)) : undefined;
+	const problem = isRendered ? (nginxProblem ?? findDenial(session) ?? findRefusal(session)) : undefined;
 
 	const status: Status = {
 		Ready: isRendered && nginxProblem === undefined && haproxyProblem === undefined && routes?.Ready !== false,
@@ -42,6 +42,11 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 function findDenial({ health, watches, haproxy }: PreparedSession): string | undefined {
 	if (!health.hasDenial(watches.has) && !haproxy.hasDenial) return undefined;
 	return "a read is denied, so the files no longer follow changes; disco-template's log names the missing permission";
+}
+
+/** A refused reload does not affect `/ready`, because the files stay current with the previous templates. */
+export function findRefusal({ refusedReload, hotReload }: PreparedSession): string | undefined {
+	return refusedReload ?? hotReload?.refusal();
 }
 
 export function describeDestination({ group, members }: Unit): string {

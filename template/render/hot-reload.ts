@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { watch } from "chokidar";
+import { describeCause } from "../../client/refusals.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { isShortage } from "../../lib/process/shortage.ts";
@@ -23,6 +24,8 @@ const emptySourcePattern = /^(?:\0|$)/;
 export interface SourceWatch {
 	/** Rereads all sources immediately. */
 	reloadAll(): void;
+	/** Returns why the edit of a source has been refused, until that source has been loaded again. */
+	refusal(): string | undefined;
 	close(): Promise<void>;
 }
 
@@ -48,19 +51,27 @@ export function watchSources(
 
 	const loadedStamps = new Map(templates.map((entry) => [entry, readStamp(entry)]));
 	const polledStamps = new Map(loadedStamps);
+	const refusals = new Map<Replaceable, string>();
 
 	async function reload(entry: Replaceable, isStartupCheck = false): Promise<void> {
 		const name = entry.current().name;
 		loadedStamps.set(entry, readStamp(entry));
+		const refuse = (cause: string) =>
+			refusals.set(
+				entry,
+				`it has refused the edit of ${name} (${cause}), and keeps the previous template; correct that file`,
+			);
 
 		try {
 			const template = await load(entry.config);
+			refusals.delete(entry);
 			const isSame = template.text === entry.current().text;
 			// A Go template's text includes its partials, so equal texts mean that nothing has changed. That is not true for
 			// Handlebars.
 			if (isSame && entry.config.engine === "go") return;
 			if (emptySourcePattern.test(template.text)) {
 				log.warn(`${name} is empty; keeping the previous template`);
+				if (!isSame) refuse("it is empty");
 				return;
 			}
 
@@ -73,6 +84,7 @@ export function watchSources(
 			// log it twice.
 			if (isStartupCheck && entry.current().text === "") return;
 			log.error(`${errorMessage(error)}; keeping the previous template`);
+			refuse(describeCause(error));
 		}
 	}
 
@@ -114,6 +126,7 @@ export function watchSources(
 		reloadAll() {
 			for (const entry of templates) void reload(entry);
 		},
+		refusal: () => refusals.values().next().value,
 		close() {
 			clearTimeout(startupCheckTimer);
 			clearInterval(poll);

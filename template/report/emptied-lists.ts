@@ -1,8 +1,13 @@
 import type { TemplateReport } from "../runner/index.ts";
 
+/** Returns the service and the reason, for a list that is empty because the service has no healthy instance. */
+export function describeNoInstance(service: string): string {
+	return `${service}: it has no healthy instance; start one, correct the name, or add "optional" to the call`;
+}
+
 /**
- * Returns why a file lists no server for a service that has healthy instances, or undefined. `findForBackend` returns
- * that reason for the dependency of a `haproxyServers` call.
+ * Returns why a file lists no server for a service, or undefined. `findForBackend` returns why all healthy instances of
+ * a `haproxyServers` call are left out. It comes first, because that can change without a new rendering.
  */
 export function findEmptiedList(
 	reports: readonly Pick<TemplateReport, "dependencies" | "emptied">[],
@@ -10,9 +15,9 @@ export function findEmptiedList(
 ): string | undefined {
 	// A template that lists all services also meets those that were never meant for its proxy.
 	const selective = reports.filter(({ dependencies }) => !dependencies.some((id) => id.startsWith("catalog.services")));
-	const [first] = selective.flatMap(({ dependencies, emptied = [] }) => [
-		...emptied,
-		...dependencies.flatMap((id) => findForBackend(id) ?? []),
-	]);
+	const [first] = [
+		...selective.flatMap(({ dependencies }) => dependencies.flatMap((id) => findForBackend(id) ?? [])),
+		...reports.flatMap(({ emptied = [] }) => emptied),
+	];
 	return first && `a file lists no server for the service ${first}`;
 }

@@ -1,10 +1,12 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { rmSync } from "node:fs";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { type Background, eventually } from "../support/programs.ts";
+import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-// Tests that the agent learns of a disco-template that has vanished, and of a file that lists no server.
+// Tests that the agent learns of a disco-template that has vanished, of a file that lists no server, and of a
+// tool that has refused its configuration.
 
 const { path, file, daemon, content } = useDir();
 let agent: DevAgent;
@@ -65,9 +67,11 @@ test("a file that lists no server for a healthy service is announced, but no lis
 	const emptiedTexts = [upstream('"web"'), upstream('"private"'), backend("web"), servers('"web"')];
 	const emptied = emptiedTexts.map((text, at) => render(`a${at}`, text));
 	const healthy = [
-		['"half"', '"canary.half"', '"absent"', '"down|any"'].map((name) => upstream(name) + servers(name)).join("\n"),
-		backend("half") + backend("down"),
-		`{{ range services }}${upstream(".Name")}{{ end }}`,
+		['"half"', '"canary.half"', '"absent"', '"down|any"']
+			.map((name) => upstream(name) + servers(`${name} "optional"`))
+			.join("\n"),
+		`${backend("half")}backend down\n{{ haproxyServers "down" "optional" }}\n`,
+		`{{ range services }}${upstream(".Name")}${servers(".Name")}\nbackend {{ .Name }}\n{{ haproxyServers .Name }}\n{{ end }}`,
 	].map((text, at) => render(`b${at}`, text));
 
 	const summary = async (tool: Background) => (await announced(tool))?.Summary;
@@ -79,3 +83,94 @@ test("a file that lists no server for a healthy service is announced, but no lis
 	for (const each of emptied.filter((_, at) => at !== 1))
 		await eventually("the end of the warning", async () => (await announced(each))?.Ready);
 }, 120_000);
+
+const pollTool = (tool: Background) => expect.poll(() => announced(tool), { timeout: 30_000 });
+const notReady = (text: string) => ({ Ready: false, Summary: expect.stringContaining(text) });
+
+test("a call that prints no server is announced while that lasts, unless it is optional", async () => {
+	const handlebars = (name: string, text: string) => {
+		file(`${name}.hbs`, text);
+		return daemon("-consul-addr", agent.address, "-template", `${path(`${name}.hbs`)}:${path(name)}`);
+	};
+	const inLoop = `{{ range "shop" | split "," }}${servers(".")}{{ end }}{{ keyOrDefault "tick" "" }}`;
+	const texts = [servers('"shop"'), backend("shop"), `{{ range services }}{{ end }}\n${backend("shop")}`, inLoop];
+	const required = [...texts.map((text, at) => render(`c${at}`, text)), handlebars("c", '{{nginxServers "shop"}}')];
+	const optional = handlebars(
+		"d",
+		'{{nginxServers "shop" "optional"}}\nbackend b\n{{haproxyServers "shop" "optional"}}\n',
+	);
+
+	const empty = notReady("shop: it has no healthy instance");
+	for (const each of required) await pollTool(each).toMatchObject(empty);
+	await pollTool(optional).toMatchObject({ Ready: true });
+
+	await agent.client.agent.registerService({ Name: "shop", Address: "192.0.2.1", Port: 80 });
+	for (const each of required) await pollTool(each).toMatchObject({ Ready: true });
+	await agent.client.agent.deregisterService("shop");
+	for (const each of required) await pollTool(each).toMatchObject(empty);
+}, 120_000);
+
+test.each(["SIGHUP", "-watch-templates"])(
+	"an edit that is refused after %s is announced until it is corrected",
+	async (way) => {
+		const good = '{{ keyOrDefault "a" "" }}';
+		const tool = render("edited", good, ...(way === "SIGHUP" ? [] : [way]));
+		const edit = (text: string) => {
+			file("edited.in", text);
+			if (way === "SIGHUP") tool.child.kill("SIGHUP");
+		};
+
+		await pollTool(tool).toMatchObject({ Ready: true });
+		edit("\n{{ hunter2 }");
+		await pollTool(tool).toMatchObject(notReady(`TEMPLATE_PARSE at ${path("edited.in")}:2`));
+		expect(JSON.stringify(await announced(tool))).not.toContain("hunter2");
+		edit(good);
+		await pollTool(tool).toMatchObject({ Ready: true });
+	},
+	120_000,
+);
+
+test("a template that fails before it reads any data is announced", async () => {
+	await pollTool(render("early", "{{ }", "-watch-templates")).toMatchObject({ Ready: false });
+}, 60_000);
+
+const listExited = async () =>
+	(await agent.client.consumers.tools()).flatMap(({ Summary }) => (Summary.startsWith("it has exited") ? Summary : []));
+
+test("a start that a template prevents is announced, unless the file has never existed", async () => {
+	await render("refused", "{{ }").exited;
+	file("refused", "from the last run");
+	for (let attempt = 0; attempt < 2; attempt++) await render("refused", "{{ }").exited;
+	await expect.poll(listExited, { timeout: 30_000 }).toEqual([expect.stringContaining(path("refused.in"))]);
+
+	render("refused", '{{ keyOrDefault "a" "" }}');
+	await expect.poll(listExited, { timeout: 30_000 }).toEqual([]);
+}, 120_000);
+
+test.each([
+	["disco-template", () => `template { contents = "{{ keyOrDefault \`a\` \`\` }}" destination = "${path("made")}" }`],
+	["disco-env", () => 'prefix { path = "app" }\nexec { command = "sleep 100" }'],
+])(
+	"%s announces a configuration that it refuses, at a start and at a reload",
+	async (name, good) => {
+		const args = [`dist/${name}.js`, "-consul-addr", agent.address, "-config", path("tool.hcl")];
+		await outcome(process.execPath, [...args.slice(0, -1), path("mistyped.hcl")]);
+		file("tool.hcl", "mistake = 1");
+		await outcome(process.execPath, args);
+		await expect.poll(listExited, { timeout: 30_000 }).toEqual([expect.stringContaining(`${path("tool.hcl")}:1`)]);
+
+		file("tool.hcl", good());
+		const tool = background(process.execPath, args);
+		onTestFinished(async () => void (await tool.stop("SIGINT")));
+		await pollTool(tool).toMatchObject({ Ready: true });
+		expect(await listExited()).toEqual([]);
+
+		rmSync(path("tool.hcl"));
+		tool.child.kill("SIGHUP");
+		await pollTool(tool).toMatchObject(notReady("refused to reload"));
+		file("tool.hcl", good());
+		tool.child.kill("SIGHUP");
+		await pollTool(tool).toMatchObject({ Ready: true });
+	},
+	120_000,
+);

@@ -25,6 +25,15 @@ export function sharesFile(a: Tool, b: Tool): boolean {
 	return b.Files.some(({ Destination }) => Destination !== "" && destinations.has(Destination));
 }
 
+/** Returns what is known about a tool that may still run, but whose reports cannot arrive. `Summary` says why. */
+export function toUnknownTool(
+	{ Name, ID, Host, Version, StartedAt, Node, Address, Files }: Tool,
+	Summary: string,
+): Tool {
+	const files = Files.map((each) => ({ ...each, State: "stale", IsUnknown: true, Diff: "" }) as const);
+	return { Name, ID, Host, Version, StartedAt, Node, Address, Ready: false, Summary, Files: files };
+}
+
 /** Returns what is still known about a tool that has stopped reporting. */
 export function toSilentTool({ Name, ID, Host, Version, StartedAt, Node, Address, Files }: Tool, role: Role): Tool {
 	const silent = { Name, ID, Host, Version, StartedAt, Node, Address, Ready: false };

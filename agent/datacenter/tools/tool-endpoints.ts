@@ -25,6 +25,7 @@ import {
 	type ToolReport,
 } from "./report.ts";
 import { RequestRelay } from "./request-relay.ts";
+import { toUnknownTool } from "./silent-tools.ts";
 import { buildTrace, type ReportedChange } from "./traces.ts";
 
 /** A report is valid for this long. Agents resend it every 30 s. */
@@ -50,6 +51,8 @@ interface StoredReport {
 	readonly renewal: string;
 	/** The difference between this server's clock and the agent's. */
 	readonly clockOffsetMs: number;
+	/** Whether the catalog had the agent as a member when the report was received or last renewed. */
+	readonly wasMember: boolean;
 	/** The monotonic time at which the report was received or last renewed. */
 	readonly atMs: number;
 }
@@ -72,13 +75,31 @@ export function toolEndpoints(server: Server, deps: ToolDependencies): ToolEndpo
 	const reports = new Map<string, StoredReport>();
 	const relay = new RequestRelay(clock);
 
-	// Deletes expired reports and returns the others, without their tools if those have expired.
+	// Returns the state of a node's agent according to gossip, or undefined if the catalog does not have that.
+	function agentStatus(node: string) {
+		return server.store.nodeChecks(node).value.find(({ checkId }) => checkId === "serfHealth")?.status;
+	}
+
+	// Deletes expired reports and returns the others. The tools with files outlast the report of an agent that is lost.
 	function currentReports(): readonly ToolReport[] {
 		const nowMs = clock.monotonicMs();
-		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportTtlMs) reports.delete(node);
-		return [...reports.values()].map(({ report, atMs, toolsValidMs }) =>
-			nowMs - atMs > toolsValidMs ? { ...report, Tools: [] } : report,
-		);
+		return [...reports].flatMap(([node, { report, atMs, toolsValidMs, wasMember }]) => {
+			const status = report.Tools.some(writesFiles) ? agentStatus(node) : "passing";
+			const isExpired = nowMs - atMs > reportTtlMs;
+			if (isExpired && status !== "critical") {
+				reports.delete(node);
+				return [];
+			}
+
+			const Clients = isExpired ? [] : report.Clients;
+			const valid = nowMs - atMs > toolsValidMs ? [] : report.Tools;
+			const hasLeft = wasMember && status === undefined;
+			if (status !== "critical" && !hasLeft) return { Node: node, Clients, Tools: valid };
+
+			const summary = `its agent on ${node} is lost, so it is unknown whether its files are current; start that agent again`;
+			const unknown = hasLeft ? [] : report.Tools.filter(writesFiles).map((tool) => toUnknownTool(tool, summary));
+			return { Node: node, Clients, Tools: [...valid.filter((tool) => !writesFiles(tool)), ...unknown] };
+		});
 	}
 
 	function balancerNodes(): readonly string[] {
@@ -110,8 +131,9 @@ export function toolEndpoints(server: Server, deps: ToolDependencies): ToolEndpo
 		async report(node, encoded, options) {
 			await server.admit(options);
 			const existing = reports.get(node);
+			const wasMember = agentStatus(node) !== undefined;
 			if (existing?.renewal === encoded) {
-				reports.set(node, { ...existing, atMs: clock.monotonicMs() });
+				reports.set(node, { ...existing, wasMember, atMs: clock.monotonicMs() });
 				return true;
 			}
 
@@ -146,6 +168,7 @@ export function toolEndpoints(server: Server, deps: ToolDependencies): ToolEndpo
 				sentMs: report.SentMs,
 				renewal: encodeRenewal(report.SentMs),
 				clockOffsetMs,
+				wasMember,
 				atMs: clock.monotonicMs(),
 			});
 			return true;
@@ -202,6 +225,11 @@ function completeTools(report: ReceivedReport, previous: StoredReport | undefine
 	}
 
 	return { tools, keptSize };
+}
+
+/** A balancer does not count, because the status follows its routes instead. */
+function writesFiles({ Files, Routes }: Tool): boolean {
+	return Files.length > 0 && Routes === undefined;
 }
 
 function listTools({ Node, Tools }: ToolReport): readonly Tool[] {

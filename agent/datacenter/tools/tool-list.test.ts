@@ -137,3 +137,21 @@ it("completes an update only from the announcement that it names, and within the
 	announce({ Clock: 3, Files: [{ Uses: Array(300).fill({ Kind: "key", Name: "k".repeat(1_000) }) }] });
 	expect(announce({ Updates: 3, Files: [{ Uses: [] }], ...keeping(0, [0]) })).toBe("incomplete");
 });
+
+it("warns about a rejected token while its tool keeps trying, unless a successor runs", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1");
+	const announce = (ID: string) => list.recordAnnouncement({ ...base, ID }, "127.0.0.1", `owner ${ID}`, `secret ${ID}`);
+	const after = (ms: number) => {
+		clock.advance(ms);
+		return list.current().map(({ ID, Ready }) => `${ID} ${Ready}`);
+	};
+
+	announce("7");
+	list.rejectToken("secret 7", "7");
+	expect(after(60_000)).toEqual(["7 false"]);
+	announce("8");
+	expect(after(1)).toEqual(["8 true"]);
+	list.rejectToken("secret 7", "7");
+	expect([after(1), after(70_000)]).toEqual([["7 false", "8 true"], []]);
+});

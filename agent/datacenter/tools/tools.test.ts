@@ -149,6 +149,29 @@ it("shows the service at a client's address, and the files that a tool makes fro
 	expect((await endpoints.tools.consumers({ Kind: "service", Name: "web" }, read)).value).toEqual([]);
 });
 
+it("calls the files of a lost agent's tool unknown, until that agent is back or has left", async () => {
+	const { endpoints, clock } = await startServer();
+	const gossip = (status: "passing" | "critical") =>
+		endpoints.catalog.register(registration("n2", { checks: [checkContent("serfHealth", { status })] }), write);
+	const report = () => endpoints.tools.report("n2", JSON.stringify({ Node: "n2", Clients: [], Tools: [tool] }), write);
+	const states = async () =>
+		(await endpoints.tools.list(read)).value.map(({ Files: [first] }) => (first?.IsUnknown ? "unknown" : first?.State));
+
+	await gossip("passing");
+	await report();
+	expect(await states()).toEqual(["rendered"]);
+	await gossip("critical");
+	expect(await states()).toEqual(["unknown"]);
+	await clock.advanceAsync(600_000);
+	expect(await states()).toEqual(["unknown"]);
+
+	await gossip("passing");
+	await report();
+	expect(await states()).toEqual(["rendered"]);
+	await endpoints.catalog.deregister({ node: "n2" }, write);
+	expect(await states()).toEqual([]);
+});
+
 it("limits traces only after other changes are left out", async () => {
 	const { endpoints, clock } = await startServer();
 	const register = (status: "passing" | "critical") =>

@@ -35,7 +35,7 @@ async function start() {
 		return (await put(`${base}/v1/disco/announce`, body, { "X-Consul-Token": secret })).status;
 	}
 
-	return { base, acl, announce, listed: () => toolLog.report().Tools.map(({ ID }) => ID) };
+	return { base, acl, announce, toolLog, listed: () => toolLog.report().Tools.map(({ ID }) => ID) };
 }
 
 it("lists no tool without a token, even if it can work without one", async () => {
@@ -46,6 +46,28 @@ it("lists no tool without a token, even if it can work without one", async () =>
 	await acl.setToken(token({ accessorId: anonymousToken.accessorId, policies: [{ name: "app" }] }), false, management);
 	expect([await announce("3", "", uses), await announce("4", initialManagement)]).toEqual([403, 200]);
 	expect(listed()).toEqual(["4"]);
+});
+
+it("keeps a tool whose token is deleted as a warning, but not on the word of another token", async () => {
+	const { base, acl, announce, toolLog } = await start();
+	const { secretId, accessorId } = await acl.setToken(token({}), true, management);
+	const request = (secret: string) =>
+		fetch(`${base}/v1/kv/a`, { headers: { "X-Consul-Token": secret, "X-Disco-Client": "tool;1;" } }).then((each) =>
+			each.text(),
+		);
+	const isUnknown = () => toolLog.tools().map(({ Files }) => Files[0]?.IsUnknown === true);
+
+	await announce("1", secretId);
+	await announce("2", secretId);
+	await acl.deleteToken(accessorId, management);
+	await request("invented");
+	expect(isUnknown()).toEqual([false, false]);
+	await request(secretId);
+	expect(isUnknown()).toEqual([true, false]);
+
+	await announce("1", initialManagement);
+	await request(secretId);
+	expect(isUnknown()).toEqual([false, false]);
 });
 
 it("lets no token keep the tools of others out of the list", async () => {

@@ -129,7 +129,7 @@ function announce(request: ApiRequest, { toolLog: log, config }: Context): Reply
 	if (isAnonymous && config.defaultAclPolicy === "deny")
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
 
-	const outcome = log?.recordAnnouncement(announcement, request.clientAddress(), owner);
+	const outcome = log?.recordAnnouncement(announcement, request.clientAddress(), owner, request.token);
 	if (outcome === "too-many-tools") return plainText(429, "This agent has reached its limit of announced tools");
 	if (outcome === "incomplete") return unknownAnnouncement();
 

@@ -21,6 +21,7 @@ const fileStates: Readonly<Record<ToolFile["State"], readonly [State, string]>> 
 	stale: ["warning", "Stale"],
 	failed: ["critical", "Failed"],
 };
+const unknownState: readonly [State, string] = ["warning", "Unknown"];
 
 /** Shows whether the files that disco's tools write are up to date. */
 export function ToolsPage() {
@@ -132,7 +133,7 @@ function ToolDetails({ tool }: { readonly tool: Tool }) {
 
 function FileRow({ file }: { readonly file: ToolFile }) {
 	const { Name: name, Destination: destination, ChangedAt: changedAt, Cause: cause, Diff: diff } = file;
-	const [state, text] = fileStates[file.State];
+	const [state, text] = file.IsUnknown ? unknownState : fileStates[file.State];
 	const sentences = [
 		file.Error,
 		...file.WaitsFor.map((missing) => `Waiting for ${missing}`),

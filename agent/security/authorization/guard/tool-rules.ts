@@ -65,7 +65,10 @@ function withReadableContainers(requester: Requester, tool: Tool): Tool {
 /** Keeps only the states of a tool's files, because the other fields contain key names and possibly values. */
 function withoutFileDetails(tool: Tool): Tool {
 	const blank = { Name: "", Destination: "", WaitsFor: [], Uses: [], ChangedAt: "", Cause: "", Error: "", Diff: "" };
-	return { ...tool, Files: tool.Files.map(({ State }) => ({ ...blank, State })) };
+	return {
+		...tool,
+		Files: tool.Files.map(({ State, IsUnknown }) => ({ ...blank, State, ...(IsUnknown && { IsUnknown }) })),
+	};
 }
 
 function mayReadAnyService(requester: Requester): boolean {
