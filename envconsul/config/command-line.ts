@@ -5,6 +5,7 @@ import { type FlagGroups, groupedFlagsHelp } from "../../lib/options/flag-groups
 import { type FlagSpecs, type ParsedFlags, parseFlags } from "../../lib/options/flags.ts";
 import { ignoredOptionWarnings } from "../../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../../lib/options/quoting-advice.ts";
+import { toolFlags } from "../../lib/options/tool-flags.ts";
 import { isNoSignal } from "../../lib/process/signal-name.ts";
 import { vaultFlags, vaultFlagsToLayer } from "../../lib/secrets/flags.ts";
 import { type Layer, parseWait } from "./config-schema.ts";
@@ -12,6 +13,7 @@ import { parseSignal } from "./signal-name.ts";
 
 /** The command-line options of disco-env. Hidden ones are accepted for compatibility with envconsul. */
 export const specs = {
+	...toolFlags("env"),
 	prefix: {
 		kind: "list",
 		placeholder: "path",
@@ -63,7 +65,6 @@ export const specs = {
 		placeholder: "action",
 		usage: "What to do after a change: restart (default), signal=NAME, exec=COMMAND or none",
 	},
-	"command-retry": { kind: "bool", usage: "Retry an -on-change command that has failed or timed out (default: true)" },
 	"restart-lock": {
 		kind: "string",
 		placeholder: "key",
@@ -129,127 +130,9 @@ export const specs = {
 		kind: "bool",
 		usage: "Give the command only the variables from the sources, without disco-env's own environment",
 	},
-	once: { kind: "bool", usage: "Read once and run the command without restarts" },
-	config: {
-		kind: "list",
-		placeholder: "path",
-		usage: "Configuration file or directory (HCL or JSON). Can be repeated; later files take precedence",
-	},
-	exec: {
-		kind: "string",
-		placeholder: "command",
-		usage: "Shell command to run, instead of the arguments after the options",
-	},
-	"exec-kill-signal": {
-		kind: "string",
-		placeholder: "signal",
-		usage: "Signal to send to stop the command (default: SIGTERM)",
-	},
-	"exec-kill-timeout": { kind: "duration", usage: "Time between -exec-kill-signal and SIGKILL (default: 30s)" },
-	"exec-splay": { kind: "duration", usage: "Maximum random delay before a restart", aliases: ["splay"] },
-	"kill-signal": {
-		kind: "string",
-		placeholder: "signal",
-		usage: "Signal that stops the command and disco-env (default: SIGINT)",
-	},
-	"reload-signal": {
-		kind: "string",
-		placeholder: "signal",
-		usage: "Signal that reloads the configuration and restarts the command (default: SIGHUP)",
-	},
-	wait: {
-		kind: "string",
-		placeholder: "min[:max]",
-		usage: "Before each start, wait until nothing has changed for MIN, but no longer than MAX (default: 4 times MIN)",
-	},
-	"consul-addr": {
-		kind: "string",
-		placeholder: "address",
-		usage: "Address of the agent: host:port, http(s)://... or unix://... (default: 127.0.0.1:8500)",
-		aliases: ["http-addr", "consul"],
-	},
-	"consul-token": {
-		kind: "string",
-		placeholder: "token",
-		usage: "ACL token. Other users can see it in the process list: prefer DISCO_HTTP_TOKEN",
-		aliases: ["token"],
-	},
-	"consul-token-file": {
-		kind: "string",
-		placeholder: "file",
-		usage: "File with the ACL token, which is read again when it changes",
-		aliases: ["token-file"],
-	},
-	"consul-auth": {
-		kind: "string",
-		placeholder: "user[:password]",
-		usage: "User and password for basic authentication",
-		aliases: ["auth"],
-	},
-	"consul-retry": { kind: "bool", usage: "Retry failed requests to the agent (default: true)" },
-	"consul-retry-attempts": {
-		kind: "int",
-		usage:
-			"Number of retries before a run with -once fails (default: 12; 0 means no limit). Without -once there is no limit",
-	},
-	"consul-retry-backoff": {
-		kind: "duration",
-		usage: "Initial delay between retries; doubles with each retry (default: 250ms)",
-		aliases: ["retry"],
-	},
-	"consul-retry-max-backoff": { kind: "duration", usage: "Maximum delay between retries (default: 1m)" },
-	"consul-ssl": { kind: "bool", usage: "Connect to the agent with TLS", aliases: ["ssl"] },
-	"consul-ssl-verify": {
-		kind: "bool",
-		usage: "Verify the agent's certificate (default: true)",
-		aliases: ["ssl-verify"],
-	},
-	"consul-ssl-ca-cert": { kind: "string", placeholder: "file", usage: "CA certificate", aliases: ["ssl-ca-cert"] },
-	"consul-ssl-ca-path": { kind: "string", placeholder: "dir", usage: "Directory of CA certificates" },
-	"consul-ssl-cert": { kind: "string", placeholder: "file", usage: "Client certificate", aliases: ["ssl-cert"] },
-	"consul-ssl-key": { kind: "string", placeholder: "file", usage: "Private key of the client certificate" },
-	"consul-ssl-server-name": {
-		kind: "string",
-		placeholder: "name",
-		usage: "Name to expect in the agent's certificate",
-	},
-	"consul-transport-dial-keep-alive": { kind: "duration", usage: "", hidden: true },
-	"consul-transport-dial-timeout": { kind: "duration", usage: "Timeout for connecting to the agent (default: 10s)" },
-	"consul-transport-disable-keep-alives": { kind: "bool", usage: "Open a new connection for each request" },
 	"consul-transport-idle-conn-timeout": { kind: "duration", usage: "", hidden: true },
-	"consul-transport-max-conns-per-host": { kind: "int", usage: "", hidden: true },
 	"consul-transport-max-idle-conns": { kind: "int", usage: "", hidden: true },
-	"consul-transport-max-idle-conns-per-host": { kind: "int", usage: "", hidden: true },
-	"consul-transport-tls-handshake-timeout": { kind: "duration", usage: "", hidden: true },
 	...vaultFlags,
-	"max-stale": {
-		kind: "duration",
-		usage: "Accept responses from servers that are up to this far behind the leader (default: 2s)",
-	},
-	"log-level": {
-		kind: "string",
-		placeholder: "level",
-		usage: "trace, debug, info, warn or error (default: info; with -once or -compat: warn)",
-	},
-	"log-format": {
-		kind: "string",
-		placeholder: "format",
-		usage: "Format of log lines: text, json or ecs (for Elasticsearch and Loki; default: text)",
-	},
-	"pid-file": { kind: "string", placeholder: "file", usage: "Write disco-env's process ID to this file while it runs" },
-	http: {
-		kind: "string",
-		placeholder: "address",
-		usage: "Serve /health, /ready and /metrics (Prometheus) on this port: PORT or HOST:PORT (default host: 127.0.0.1)",
-	},
-	syslog: { kind: "bool", usage: "Log to syslog as well" },
-	"syslog-facility": { kind: "string", placeholder: "name", usage: "Syslog facility (default: LOCAL0)" },
-	"syslog-name": { kind: "string", placeholder: "name", usage: "Program name in syslog (default: disco-env)" },
-	compat: {
-		kind: "bool",
-		usage: "Behave exactly like envconsul 0.13 (same as DISCO_COMPAT=1)",
-	},
-	v: { kind: "bool", usage: "Print the version", aliases: ["version"] },
 } as const satisfies FlagSpecs;
 
 const helpGroups: FlagGroups<typeof specs> = {
@@ -271,7 +154,16 @@ const helpGroups: FlagGroups<typeof specs> = {
 	"Variable options": ["separator", "no-prefix", "keep-existing", "pristine"],
 	"Command options": ["exec*", "wait", "command-retry", "kill-signal", "reload-signal"],
 	"Rolling restart options": ["restart-*", "ready*", "abort-after"],
-	"Connection options": ["consul-*", "max-stale"],
+	"Connection options": [
+		"consul-token",
+		"consul-auth",
+		"consul-retry*",
+		"consul-ssl",
+		"consul-ssl-verify",
+		"consul-ssl-ca-*",
+		"consul-*",
+		"max-stale",
+	],
 	"Vault options": ["vault-*"],
 	"Logging and monitoring options": ["http", "log-*", "syslog*"],
 };

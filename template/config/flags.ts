@@ -2,8 +2,9 @@ import { omitUndefined } from "../../lib/collections/omit-undefined.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagGroups, groupedFlagsHelp } from "../../lib/options/flag-groups.ts";
 import { type FlagSpecs, parseFlags } from "../../lib/options/flags.ts";
-import { ignoredOptionWarnings, noEffectUsage } from "../../lib/options/ignored-options.ts";
+import { ignoredOptionWarnings } from "../../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../../lib/options/quoting-advice.ts";
+import { toolFlags } from "../../lib/options/tool-flags.ts";
 import { vaultFlags, vaultFlagsToLayer } from "../../lib/secrets/flags.ts";
 import { nearest } from "../../lib/text/nearest.ts";
 import { parseAuth } from "./file-schema.ts";
@@ -19,42 +20,29 @@ const list = (usage: string, placeholder: string) => ({ kind: "list", usage, pla
 
 /** The options of disco-template (test/conformance/template/RUNNER.md "Flags"). */
 export const optionSpecs = {
+	...toolFlags("template"),
 	template: list("Template, its destination and a command to run after changes; can be repeated", "SRC:DST:CMD"),
 	check: list(
 		"Command that must succeed before the file of the preceding -template is replaced; {{.Src}} is the new file",
 		"CMD",
 	),
 	verify: list("Command that must succeed after the file was replaced; otherwise the old file is restored", "CMD"),
-	config: list(
-		"Configuration file (HCL or JSON) or directory of such files; can be repeated; later files take precedence",
-		"path",
-	),
-	once: bool("Render every template once, then exit"),
 	timeout: duration("With -once: exit with status 3 if data is still missing after this time"),
 	dry: bool("Print files to standard output instead of writing them; run no commands"),
 	diff: bool("With -dry: print the changes as a diff, and exit with status 2 if there are any"),
 	"show-secrets": bool("With -diff, plan or record: print secrets instead of hiding them"),
 	"no-commands": bool("Write files, but run neither commands nor -verify"),
 	"parse-only": bool("Execute the templates once without waiting for data, then exit"),
-	wait: string("Wait until nothing has changed for MIN before rendering again, but no longer than MAX", "MIN[:MAX]"),
 	"watch-templates": bool("Reload a template when its source changes"),
 	announce: string(
 		"What to show in disco's web UI: off, state (default), or changes (also the changed lines of files)",
 		"WHAT",
 	),
-	http: string("Serve health, readiness, metrics and status at this address (default host: 127.0.0.1)", "[HOST:]PORT"),
-	exec: string(
-		'Program to supervise once all templates are rendered. A command that contains the word "reload" and exits is instead run after each change',
-		"command",
-	),
 	"exec-mode": string(
 		"Supervise -exec as a program, or run it as a command after each change (default: auto)",
 		"auto|supervise|command",
 	),
-	"exec-kill-signal": string("Signal that stops the program (default: SIGINT)", "signal"),
-	"exec-kill-timeout": duration("Time to wait for the program to stop before killing it (default: 30s)"),
 	"exec-reload-signal": string("Signal to send after changes (default: restart the program)", "signal"),
-	"exec-splay": duration("Maximum random delay before a reload or restart (default: 0s)"),
 	"exec-env-pristine": bool("Start the program without the environment of disco-template"),
 	"exec-env-custom": list("Environment variable for the program; can be repeated", "NAME=VALUE"),
 	"exec-env-allowlist": list(
@@ -66,52 +54,16 @@ export const optionSpecs = {
 		"glob",
 	),
 	source: string("Read keys from etcd instead of an agent; the -consul-ssl options configure TLS", "etcd=HOST:PORT"),
-	"consul-addr": {
-		...string("HTTP address of the agent (default: $CONSUL_HTTP_ADDR or 127.0.0.1:8500)", "host:port"),
-		aliases: ["consul"],
-	},
-	"consul-token": string("ACL token; other users can see it, so prefer -consul-token-file", "token"),
-	"consul-token-file": string("File with the ACL token (default: $CONSUL_HTTP_TOKEN_FILE)", "path"),
-	"consul-auth": string("User and password for HTTP basic authentication", "USER[:PASSWORD]"),
-	"consul-retry": bool("Retry failed requests (default: true)"),
-	"consul-retry-attempts": int("Number of retries; 0 means no limit (default: 0, or 12 with -once)"),
-	"consul-retry-backoff": duration("Time before the first retry; doubles with each retry (default: 250ms)"),
-	"consul-retry-max-backoff": duration("Maximum time between retries (default: 1m)"),
-	"consul-ssl": bool("Use TLS"),
-	"consul-ssl-verify": bool("Verify the agent's certificate (default: true)"),
-	"consul-ssl-cert": string("Client certificate (PEM)", "path"),
-	"consul-ssl-key": string("Key of the client certificate (PEM)", "path"),
-	"consul-ssl-ca-cert": string("CA certificate (PEM)", "path"),
-	"consul-ssl-ca-path": string("Directory of CA certificates", "path"),
-	"consul-ssl-server-name": string("Name to expect in the agent's certificate", "name"),
-	"consul-transport-dial-keep-alive": { ...duration(noEffectUsage), hidden: true },
-	"consul-transport-dial-timeout": { ...duration(noEffectUsage), hidden: true },
-	"consul-transport-disable-keep-alives": { ...bool(noEffectUsage), hidden: true },
-	"consul-transport-max-conns-per-host": { ...int(noEffectUsage), hidden: true },
-	"consul-transport-max-idle-conns-per-host": { ...int(noEffectUsage), hidden: true },
-	"consul-transport-tls-handshake-timeout": { ...duration(noEffectUsage), hidden: true },
 	retry: { ...duration("Old name of -consul-retry-backoff"), hidden: true },
 	...vaultFlags,
-	"max-stale": duration("Maximum staleness of a response from a follower; 0 always queries the leader (default: 2s)"),
 	dedup: bool("Accepted for compatibility; every process reads its own data"),
 	"default-left-delimiter": string("Left delimiter of Go templates (default: {{)", "text"),
 	"default-right-delimiter": string("Right delimiter of Go templates (default: }})", "text"),
 	"template-error-fatal": bool("Exit when a template or a command fails"),
-	"command-retry": bool("Retry a command that has failed or timed out (default: true)"),
-	"kill-signal": string("Signal that stops disco-template (default: SIGINT)", "signal"),
-	"reload-signal": string("Signal that reloads configuration and templates (default: SIGHUP)", "signal"),
-	"pid-file": string("File to write the process ID to", "path"),
-	"log-level": string("Lowest level to log: trace, debug, info, warn or err (default: info)", "level"),
-	"log-format": string("Format of log lines: text, json or ecs (for Elasticsearch and Loki; default: text)", "format"),
 	"log-file": string("File to log to as well; its name gets a timestamp", "path"),
 	"log-rotate-bytes": int("Start a new log file at this size (default: 0, no limit)"),
 	"log-rotate-duration": duration("Start a new log file after this time (default: 24h)"),
 	"log-rotate-max-files": int("Number of old log files to keep (default: 0, all)"),
-	syslog: bool("Log to syslog as well"),
-	"syslog-facility": string("Syslog facility (default: LOCAL0)", "name"),
-	"syslog-name": string("Program name in syslog (default: disco-template)", "name"),
-	compat: bool("Behave like consul-template where disco has a different default ($DISCO_COMPAT=1)"),
-	v: bool("Print the version"),
 	version: { ...bool("Print the version"), hidden: true },
 } as const satisfies FlagSpecs;
 
@@ -138,7 +90,7 @@ const helpGroups: FlagGroups<typeof optionSpecs> = {
 		"dedup",
 	],
 	"Preview options": ["diff", "show-secrets", "no-commands", "parse-only"],
-	"Supervisor options": ["exec-*"],
+	"Supervisor options": ["exec-mode", "exec-kill-*", "exec-reload-signal", "exec-*"],
 	"Connection options": ["consul-*", "max-stale", "source"],
 	"Vault options": ["vault-*"],
 	"Logging and monitoring options": ["http", "announce", "log-*", "syslog*"],
