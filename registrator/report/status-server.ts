@@ -33,7 +33,7 @@ export interface StatusSource {
  * Starts the status server, which is read-only and exposes no secrets. Error: `HTTP_LISTEN`.
  *
  * - `/health`: the process is running.
- * - `/ready`: the containers have been listed and inspected, Docker's events are arriving, and the registry is reachable.
+ * - `/ready`: the containers have been listed and inspected, Docker's events arrive, and the registry is reachable.
  * - `/metrics`: Prometheus metrics.
  * - `/state`: containers and services as JSON.
  */

@@ -14,7 +14,7 @@ import type { RuntimeConfig } from "./types.ts";
 /** Larger files are rejected, because they are unlikely to be configuration files. */
 const fileBytesMax = 16 * 1024 * 1024;
 
-/** Data cannot be shared, because an agent lists the containers of its own machine at addresses that work only there. */
+/** Data cannot be shared, because an agent lists its own machine's containers at addresses that work only there. */
 const dedupWarning =
 	"-dedup and the deduplicate block have no effect, because every process reads its own data; remove them";
 

@@ -1,4 +1,4 @@
-/** Returns whether the further arguments of `haproxyServers` or `nginxServers` say that the service may have no server. */
+/** Returns whether the words after the service of `haproxyServers` or `nginxServers` allow an empty list. */
 export function isOptional(functionName: string, words: readonly string[]): boolean {
 	if (words.length > 1 || words.some((word) => word !== "optional"))
 		throw new Error(`${functionName}: only "optional" can follow the service`);
