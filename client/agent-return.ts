@@ -53,9 +53,7 @@ export class AgentReturn {
 	 * also ends the pause.
 	 */
 	async pauseAfter(error: unknown, pauseMs: number, signal: AbortSignal): Promise<void> {
-		const isServerError = error instanceof HttpStatusError && error.status >= 500;
-		const mayBeOutage = isServerError || isClientError(error, "AGENT_UNREACHABLE", "REQUEST_TIMEOUT");
-		if (!mayBeOutage || signal.aborted) return pause(pauseMs, this.#clock, signal);
+		if (!mayBeOutage(error) || signal.aborted) return pause(pauseMs, this.#clock, signal);
 
 		this.failed(error);
 		await new Promise<void>((resolve) => {
@@ -139,4 +137,10 @@ export function reportingTo(agentReturn: AgentReturn, requester: Requester): Req
 		request: (options) => report(requester.request(options)),
 		call: (options) => report(requester.call(options)),
 	};
+}
+
+/** Returns whether an error can mean that the agent or its cluster is down, as opposed to a refusal. */
+export function mayBeOutage(error: unknown): boolean {
+	const isServerError = error instanceof HttpStatusError && error.status >= 500;
+	return isServerError || isClientError(error, "AGENT_UNREACHABLE", "REQUEST_TIMEOUT");
 }

@@ -17,6 +17,7 @@ import { buildClientOptions, buildConfig, type Config, mergeLayers } from "./con
 import { findIneffectiveSettings } from "./config/ineffective-settings.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
 import { type Runner, startRunner } from "./runner/runner.ts";
+import { nodeSystem } from "./runner/system.ts";
 import { readInheritedVariables } from "./variables/inherited-variables.ts";
 
 /** Runs disco-env with the given arguments and returns the exit code. */
@@ -82,6 +83,7 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 			path: process.env["PATH"],
 			clock: nodeClock,
 			random,
+			system: nodeSystem,
 			secrets,
 			logger,
 			print: (bytes) => writeSync(1, bytes),
@@ -212,7 +214,7 @@ function listenToSignals(runner: Runner, config: Config, reload: () => Promise<v
  * running, as envconsul does. Also makes this process exit on uncaught errors.
  */
 function preventOrphanedChild(runner: Runner, compat: boolean): void {
-	if (!compat) process.on("exit", () => runner.killChild());
+	if (!compat) process.on("exit", () => runner.killChild("disco-env is exiting; see the error above"));
 
 	for (const event of ["uncaughtException", "unhandledRejection"] as const) {
 		process.on(event, (error: unknown) => {

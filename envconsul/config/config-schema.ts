@@ -103,6 +103,7 @@ export const configSchema = {
 	file: field.text,
 	format: field.text,
 	on_change: field.text,
+	command_at_start: field.bool,
 	command_retry: field.bool,
 	restart: field.object({
 		lock: field.text,

@@ -58,6 +58,8 @@ export interface Config {
 	readonly onChange: OnChange;
 	/** Whether a change that could not be applied is tried again while disco-env runs. */
 	readonly retriesCommands: boolean;
+	/** Whether the `-on-change` command runs at the start even if the file is up to date, unless there is a child. */
+	readonly runsCommandAtStart: boolean;
 	/** How long the `-on-change` command may run, and how long to wait between SIGTERM and SIGKILL. */
 	readonly changeLimits: { readonly timeoutMs: number; readonly killTimeoutMs: number };
 	/** Where to write the variables (`-` is standard output) and in which format. If undefined, they are not written. */
@@ -182,6 +184,7 @@ export function buildConfig(
 		filter: buildEnvironmentFilter(layer),
 		command,
 		onChange,
+		runsCommandAtStart: (layer.command_at_start ?? !options.compat) && !options.once,
 		retriesCommands: layer.command_retry ?? true,
 		changeLimits: {
 			timeoutMs: layer.exec?.timeout || changeTimeoutMsDefault,

@@ -112,7 +112,7 @@ function programName(command: Command): string {
 }
 
 /** Determines how to invoke the command. A single word may be a whole command line. */
-export function commandInvocation({ words }: Pick<Command, "words">): Invocation {
+function commandInvocation({ words }: Pick<Command, "words">): Invocation {
 	return toInvocation(words.length === 1 ? { text: words[0] ?? "" } : { argv: words });
 }
 

@@ -14,7 +14,7 @@ export const envMetrics = {
 		type: "counter",
 		help: "Number of changes that triggered the -on-change signal or command.",
 	},
-	disco_env_ready: { type: "gauge", help: "1 when every source has responded and the variables are applied." },
+	disco_env_ready: { type: "gauge", help: "1 when the variables are applied, and no change has failed." },
 	disco_env_refused_total: {
 		type: "counter",
 		help: "Number of changes that were not applied because a file could not be written or a command could not run.",

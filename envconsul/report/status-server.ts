@@ -37,7 +37,7 @@ function renderPage(path: string, { isReady }: EnvStatus): Page {
 		case "/ready":
 			return isReady
 				? plainPage(200, "ready\n")
-				: plainPage(503, "not every source has responded, or the last change has not been applied\n");
+				: plainPage(503, "the variables or their last change have not been applied\n");
 		default:
 			return plainPage(404, "not found; use /health, /ready or /metrics\n");
 	}

@@ -22,6 +22,11 @@ export class LeaseDeadline {
 		return this.#due.signal;
 	}
 
+	/** Whether the child has a secret that Vault has replaced. */
+	get isPending(): boolean {
+		return this.#scheduled !== undefined;
+	}
+
 	/**
 	 * Records that a replaced secret expires at this monotonic time. If several secrets expire, the earliest deadline
 	 * applies.

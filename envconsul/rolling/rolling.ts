@@ -1,3 +1,4 @@
+import { mayBeOutage } from "../../client/agent-return.ts";
 import { acquireLock, type Client, type HeldLock } from "../../client/index.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
@@ -35,7 +36,7 @@ const retryMs = 2_000;
 const casAttemptsMax = 20;
 
 /**
- * Waits for the restart lock, retrying after errors, which it passes to `onError`. Returns undefined if `signal` is
+ * Waits for the restart lock, retrying after errors. `onError` gets their messages, or undefined for an outage. Returns undefined if `signal` is
  * aborted first.
  */
 export async function acquireRestartLock(options: {
@@ -44,7 +45,7 @@ export async function acquireRestartLock(options: {
 	readonly clock: Clock;
 	readonly logger: Logger;
 	readonly signal: AbortSignal;
-	readonly onError: (message: string) => void;
+	readonly onError: (message: string | undefined) => void;
 }): Promise<HeldLock | undefined> {
 	const { client, config, clock, logger, signal, onError } = options;
 
@@ -63,7 +64,7 @@ export async function acquireRestartLock(options: {
 		} catch (error) {
 			if (signal.aborted) break;
 			const message = `restart-lock ${config.lock}: ${errorMessage(error)}`;
-			onError(message);
+			onError(mayBeOutage(error) ? undefined : message);
 			logger.warn(`${message}; retrying`);
 			await pause(retryMs, clock, signal);
 		}

@@ -21,6 +21,8 @@ export interface DesiredVariables {
 	 * instead.
 	 */
 	readonly forCache: Variables | undefined;
+	/** The content of the cache, if it stands in for the sources. */
+	readonly fromCache?: Variables | undefined;
 	/** The IDs of the required sources that have no keys. Absent if `forCache` is undefined. */
 	readonly emptySources?: readonly string[];
 	/** Identifies the sources' responses (see `responsesVersion`). */
@@ -125,7 +127,10 @@ export class VariableResolver {
 		if (secrets === undefined && !(config.cachesSecrets && cached !== undefined)) return undefined;
 
 		const standIn = cached ?? this.#defaultsFallback(startup);
-		return standIn && this.#build(new Map([...standIn, ...buildVariables(secrets ?? [], config.names)]), config);
+		if (standIn === undefined) return undefined;
+
+		const variables = new Map([...standIn, ...buildVariables(secrets ?? [], config.names)]);
+		return { ...this.#build(variables, config), fromCache: cached };
 	}
 
 	/**

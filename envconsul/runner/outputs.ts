@@ -1,24 +1,18 @@
+import { explainForeignFiles } from "../../lib/apply/foreign-files.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Config } from "../config/config.ts";
 import { writeCache } from "../files/cache.ts";
 import { writeEmptyRecord } from "../files/empty-record.ts";
-import type { VariablesFile } from "../files/variables-file.ts";
 import { sameVariables, type Variables } from "../variables/environment.ts";
 import { formatVariables } from "../variables/format.ts";
 import { type DesiredVariables, isCached } from "./desired-variables.ts";
+import type { Revision } from "./revision.ts";
+import type { OpenFile, Surroundings } from "./system.ts";
 
-/** A change of the file whose `-on-change` command has not succeeded yet. */
-export interface PendingChange {
-	/** Writes the new content, and marks the file as pending. */
-	write(): Promise<void>;
-	/** Called after the command has succeeded. Removes the file's pending marker, and writes the cache. */
-	commit(): Promise<void>;
-	/**
-	 * Restores the file from before the change, and returns its content. If there was no different one, it returns
-	 * undefined and the new file stays, because a program may need it to start at all.
-	 */
-	rollBack(): Promise<Buffer | undefined>;
+/** Somebody else has changed or deleted the file. Unless it may be written again, `problem` says why not. */
+interface ForeignChange {
+	readonly problem: string | undefined;
 }
 
 /**
@@ -26,124 +20,115 @@ export interface PendingChange {
  * cache only logs a warning.
  */
 export class Outputs {
+	readonly #surroundings: Pick<Surroundings, "system" | "print">;
 	readonly #logger: Logger;
-	readonly #print: (bytes: Uint8Array) => void;
-	#file: VariablesFile | undefined;
+	readonly #isFresh: () => boolean;
+	#opened: { readonly file: OpenFile; readonly acceptEdits: () => Promise<void> } | undefined;
 	// The content that was last written to the file.
 	#lastWritten: { readonly path: string; readonly content: Uint8Array } | undefined;
 	// The variables that were last written to the cache.
 	#lastCached: { readonly path: string; readonly variables: Variables } | undefined;
+	#foreign: ForeignChange | undefined;
 
-	constructor(logger: Logger, print: (bytes: Uint8Array) => void) {
-		this.#logger = logger;
-		this.#print = print;
+	/** `isFresh` returns whether the sources currently confirm the variables. */
+	constructor(surroundings: Pick<Surroundings, "system" | "print" | "logger">, isFresh: () => boolean) {
+		this.#surroundings = surroundings;
+		this.#logger = surroundings.logger;
+		this.#isFresh = isFresh;
 	}
 
-	/** Writes the file and the cache, each only if its content has changed since it was last written. */
-	async write(desired: DesiredVariables, config: Config): Promise<void> {
-		await this.#writeFile(desired, config, { isPending: false });
-		await this.#commit(desired, config);
-	}
-
-	/**
-	 * Remembers the current file, and prepares a change that the `-on-change` command has to apply. The cache is written
-	 * only on commit, so that it never holds a value that made the command fail.
-	 */
-	async beginChange(desired: DesiredVariables, config: Config): Promise<PendingChange> {
-		const file = await this.#openFile(config);
-		const previous = file?.read();
-
-		return {
-			write: () => this.#writeFile(desired, config, { isPending: true }),
-			commit: async () => {
-				await file?.mark.clear();
-				await this.#commit(desired, config);
-			},
-			rollBack: async () => {
-				if (file === undefined || previous === undefined) return undefined;
-				if (this.#lastWritten !== undefined && previous.equals(this.#lastWritten.content)) return undefined;
-
-				this.#lastWritten = undefined;
-				await file.write(previous);
-				this.#logger.warn(`restored the previous ${file.path}`);
-				return previous;
-			},
-		};
-	}
-
-	/**
-	 * Returns the record that counts a command's attempts with these variables, and the path of the marker file that
-	 * stores it. The marker is kept next to the variables file, so the result is undefined if that is not a regular file.
-	 */
-	async openAttemptRecord(command: string, { forFile }: DesiredVariables, config: Config) {
-		const file = await this.#openFile(config);
-		if (file === undefined || config.file === undefined || file.isStream()) return undefined;
-
-		const record = file.mark.recordFor([command, formatVariables(forFile, config.file.format)]);
-		return { record, path: file.mark.path };
-	}
-
-	/**
-	 * Compares the file that an earlier run left behind with the desired content. The file also counts as `outdated` if
-	 * it is still marked as pending, because its command never succeeded. If no file is configured, the result is
-	 * `current`.
-	 */
-	async compare({ forFile }: DesiredVariables, config: Config): Promise<"missing" | "outdated" | "current"> {
-		const file = await this.#openFile(config);
-		if (file === undefined || config.file === undefined) return "current";
-
-		const content = file.read();
-		if (content === undefined) return "missing";
-
-		const isCurrent = content.equals(formatVariables(forFile, config.file.format)) && !file.mark.exists();
-		return isCurrent ? "current" : "outdated";
+	/** What the last comparison has found, until the file is written again. */
+	get foreign(): ForeignChange | undefined {
+		return this.#foreign;
 	}
 
 	/** Returns the variables file, or undefined if the variables are printed or not written at all. */
-	async #openFile({ file }: Config): Promise<VariablesFile | undefined> {
-		if (file === undefined || file.path === "-") return undefined;
+	fileOf({ file: wanted }: Config): OpenFile | undefined {
+		if (wanted === undefined || wanted.path === "-") return undefined;
+		if (this.#opened?.file.path === wanted.path) return this.#opened.file;
 
-		// Load the module lazily, so that disco-env starts faster when there is no file.
-		const { VariablesFile } = await import("../files/variables-file.ts");
-		if (this.#file?.path !== file.path) this.#file = new VariablesFile(file.path, this.#logger);
-		return this.#file;
+		const file = this.#surroundings.system.openFile(wanted.path, this.#logger);
+		this.#opened = { file, acceptEdits: file.written.allowEditsByCommand(() => [file.path]) };
+		return file;
 	}
 
-	async #writeFile(
-		{ forFile }: DesiredVariables,
-		config: Config,
-		{ isPending }: { readonly isPending: boolean },
-	): Promise<void> {
-		if (config.file === undefined) return;
-		const { path, format } = config.file;
+	/** Writes the file, unless it has this content. With `isPending`, a marker records that a command has to follow. */
+	async write(revision: Revision, { isPending = false } = {}): Promise<void> {
+		const { config } = revision;
+		const content = contentOf(revision);
+		if (config.file === undefined || content === undefined) return;
 
-		const content = formatVariables(forFile, format);
-		if (this.#lastWritten?.path === path && Buffer.compare(this.#lastWritten.content, content) === 0) return;
+		const { path } = config.file;
+		const file = this.fileOf(config);
+		const isForeign = !config.compat && (await file?.written.look(path))?.isForeign === true;
+		const isWritten = this.#lastWritten?.path === path && Buffer.compare(this.#lastWritten.content, content) === 0;
+		const isRestored = isForeign && (this.#isFresh() || this.needsRewrite);
+		if (isWritten && isForeign && !isRestored) return;
 
-		const file = await this.#openFile(config);
-		if (file === undefined) this.#print(content);
-		else {
-			await file.write(content, isPending);
-			this.#logger.info(`wrote ${path}`, { variables: forFile.size });
+		if (isForeign) await file?.written.keepForeign(path);
+		if (!isWritten || isForeign) {
+			if (file === undefined) this.#surroundings.print(content);
+			else await file.write(content, isPending);
+			if (file !== undefined) this.#logger.info(`wrote ${path}`, { variables: revision.forFile.size });
 		}
 		this.#lastWritten = { path, content };
+		this.#foreign = undefined;
 	}
 
-	/** Saves the data for the next start, once the file's content is final. Fallback values are not saved. */
-	async #commit(desired: DesiredVariables, config: Config): Promise<void> {
-		if (desired.forCache === undefined) return;
-
-		const file = await this.#openFile(config);
-		if (file !== undefined && !file.isStream()) await this.#recordEmptySources(file.path, desired);
-		await this.#writeCache(desired, config);
+	get needsRewrite(): boolean {
+		return this.#foreign !== undefined && this.#foreign.problem === undefined;
 	}
 
-	async #recordEmptySources(path: string, { emptySources = [] }: DesiredVariables): Promise<void> {
+	/** Looks whether somebody else has changed or deleted the file. */
+	async compare(): Promise<void> {
+		const file = this.#opened?.file;
+		if (file === undefined) return;
+
+		const { foreign, mayRewrite } = await file.written.compare([file.path]);
+		const waiting = `${file.path} was changed or deleted by somebody else; it is written again once the sources can be read`;
+		const obstacle = this.#isFresh() ? undefined : waiting;
+		const problem = mayRewrite ? obstacle : explainForeignFiles(foreign);
+
+		if (foreign.length > 0 && problem !== undefined && problem !== this.#foreign?.problem) this.#logger.warn(problem);
+		this.#foreign = foreign.length === 0 ? undefined : { problem };
+	}
+
+	/** Called after the `-on-change` command, which may edit or move its own file. */
+	async acceptEdits(): Promise<void> {
+		await this.#opened?.acceptEdits();
+	}
+
+	/** Returns the marker that counts a command's attempts with this revision. Only a regular file has one. */
+	attemptRecord(command: string, revision: Revision) {
 		try {
-			await writeEmptyRecord(path, emptySources);
+			const [file, content] = [this.fileOf(revision.config), contentOf(revision)];
+			if (file === undefined || content === undefined || file.isStream()) return undefined;
+			return { ...file.mark.recordFor([command, content]), path: file.mark.path };
+		} catch {
+			// The write that follows fails in the same way, and reports it.
+			return undefined;
+		}
+	}
+
+	/** Saves the data for the next start. Fallback values are saved only to undo a change of the cache. */
+	async commit(revision: Revision): Promise<void> {
+		const { config, forCache, fromCache } = revision;
+		const file = this.fileOf(config);
+		if (forCache !== undefined && file?.isStream() === false) await this.#recordEmptySources(file, revision);
+
+		const restored = this.#lastCached === undefined ? undefined : fromCache;
+		await this.#writeCache({ ...revision, forCache: forCache ?? restored }, config);
+	}
+
+	async #recordEmptySources(
+		file: Pick<OpenFile, "path" | "recordEmptySources">,
+		{ emptySources = [] }: DesiredVariables,
+	): Promise<void> {
+		try {
+			await file.recordEmptySources(emptySources);
 		} catch (error) {
 			this.#logger.warn(
-				`failed to record which sources of ${path} are empty: ${errorMessage(error)}; use -optional-prefix for them`,
+				`failed to record which sources of ${file.path} are empty: ${errorMessage(error)}; use -optional-prefix for them`,
 			);
 		}
 	}
@@ -158,9 +143,14 @@ export class Outputs {
 		try {
 			await writeCache(path, sourceIds, variables);
 			this.#lastCached = { path, variables };
-			await this.#recordEmptySources(path, desired);
+			await this.#recordEmptySources({ path, recordEmptySources: (ids) => writeEmptyRecord(path, ids) }, desired);
 		} catch (error) {
 			this.#logger.warn(`cache ${path} cannot be written: ${errorMessage(error)}`);
 		}
 	}
+}
+
+/** Returns undefined without `-file`. Error: `VARIABLE_NOT_WRITABLE`. */
+export function contentOf({ config, text, forFile }: Revision): Uint8Array | undefined {
+	return config.file && (text ?? formatVariables(forFile, config.file.format));
 }

@@ -45,6 +45,27 @@ test("a process that does not become ready halts the rollout, and another tries 
 	expect([await second("bad"), await second("fixed")]).toEqual([false, true]);
 });
 
+test.each([
+	[500, undefined],
+	[403, expect.stringContaining("restart-lock")],
+])("the status %i for the lock is this problem: %s", async (status, problem) => {
+	const { address, replies } = await startEmbeddedAgent();
+	replies["PUT /v1/session/create"] = status;
+	const warnings: string[] = [];
+	const coordinator = new RestartCoordinator(new FakeClock(), {
+		...silentLogger,
+		warn: (text) => void warnings.push(text),
+	});
+	const config = { client: { address }, rolling: { lock: "lock", limit: 1 } } as never;
+
+	const waiting = new AbortController();
+	const turn = coordinator.waitForTurn(config, new AbortController().signal, "good", waiting.signal);
+	await expect.poll(() => warnings.length).toBe(1);
+	expect(coordinator.lockProblem).toEqual(problem);
+	waiting.abort();
+	await (await turn).end();
+});
+
 test("a process keeps its variables if it cannot read whether others have failed", async () => {
 	const { createProcess, replies } = await setUp();
 	replies["GET /v1/kv/lock/.waves"] = 403;

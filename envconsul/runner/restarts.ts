@@ -70,16 +70,21 @@ export class RestartCoordinator {
 		this.#logger = logger;
 	}
 
-	/** Why the lock that this process waits for cannot be taken, if an error is the reason. */
+	/** Why the lock that this process waits for cannot be taken, if an error other than an outage is the reason. */
 	get lockProblem(): string | undefined {
 		return this.#lockProblem;
 	}
 
 	/**
-	 * Waits for this process's turn. Returns immediately if no lock is configured. If `deadline` is aborted first,
-	 * returns a turn without the lock. `served` is the version that is in use.
+	 * Waits for this process's turn. Returns immediately if no lock is configured. If `deadline` or `cancel` is
+	 * aborted first, returns a turn without the lock. `served` is the version that is in use.
 	 */
-	async waitForTurn(config: Config, deadline: AbortSignal, served: string | undefined): Promise<RestartTurn> {
+	async waitForTurn(
+		config: Config,
+		deadline: AbortSignal,
+		served: string | undefined,
+		cancel?: AbortSignal,
+	): Promise<RestartTurn> {
 		this.#background.abort();
 		if (config.rolling === undefined) return uncoordinatedTurn;
 
@@ -89,7 +94,7 @@ export class RestartCoordinator {
 		});
 
 		const connection = await connect(config, config.rolling);
-		const held = await this.#acquire(connection, deadline);
+		const held = await this.#acquire(connection, deadline, cancel);
 		const end = async () => {
 			await held?.release().catch(() => undefined);
 			connection.client.close();
@@ -186,16 +191,16 @@ export class RestartCoordinator {
 	}
 
 	/** Returns undefined if the wait was aborted before the lock was acquired. */
-	async #acquire({ client, rolling, acquireRestartLock }: Connection, deadline: AbortSignal) {
+	async #acquire({ client, rolling, acquireRestartLock }: Connection, deadline: AbortSignal, cancel?: AbortSignal) {
 		const waiting = new AbortController();
 		const stopWaiting = () => waiting.abort();
-		const signals = [this.#closing.signal, deadline];
+		const signals = [this.#closing.signal, deadline, ...(cancel === undefined ? [] : [cancel])];
 		for (const signal of signals) {
 			if (signal.aborted) stopWaiting();
 			signal.addEventListener("abort", stopWaiting);
 		}
 
-		const onError = (message: string) => {
+		const onError = (message: string | undefined) => {
 			this.#lockProblem = message;
 		};
 		const [clock, logger] = [this.#clock, this.#logger];

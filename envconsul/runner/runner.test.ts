@@ -10,6 +10,7 @@ import { buildConfig } from "../config/config.ts";
 import { readCache, writeCache } from "../files/cache.ts";
 import { Outputs } from "./outputs.ts";
 import { startRunner } from "./runner.ts";
+import { nodeSystem } from "./system.ts";
 
 /** Shortens the pauses between retries, and leaves the timeouts as they are. */
 const hurriedClock: Clock = { ...nodeClock, after: (ms, run) => nodeClock.after(ms < 3_000 ? ms / 20 : ms, run) };
@@ -35,6 +36,7 @@ async function setUp(agentArgs: readonly string[] = []) {
 			...shared,
 			...output,
 			secrets,
+			system: nodeSystem,
 			path,
 			inheritedVariables: new Map([["PATH", path]]),
 		});
@@ -72,6 +74,41 @@ test("a change that the -on-change command refuses is rolled back, and is not ca
 	expect([dir.read("env"), cached()]).toEqual([expect.stringContaining("old"), "old"]);
 });
 
+test("a program that fails after a change gets back the cache with which it has started", async () => {
+	const { dir, set, start, cached, configOf, replies } = await setUp();
+	const args = [
+		"-cache=~/cache",
+		"-command-retry=false",
+		"sh",
+		"-c",
+		"echo $A >>~/starts; test $A != bad && exec sleep 600",
+	];
+	const sourceIds = configOf(args).sources.map(({ id }) => id);
+	await writeCache(dir.path("cache"), sourceIds, new Map([["A", "cached"]]));
+	await set("bad");
+
+	const paths = ["GET /v1/kv/app", "GET /v1/kv/app/"];
+	for (const path of paths) replies[path] = 500;
+	const runner = start(...args);
+	// It serves, so the outage does not fail its /ready.
+	await expect.poll(() => [dir.read("starts"), runner.status().isReady]).toEqual(["cached\n", true]);
+
+	for (const path of paths) delete replies[path];
+	await expect.poll(() => dir.read("starts")).toBe("cached\nbad\ncached\n");
+	expect(cached()).toBe("cached");
+});
+
+test("a foreign text is kept beside the file when a change replaces it", async () => {
+	const { dir, set, start } = await setUp();
+	const runner = start("-file=~/env", "-on-change=none");
+	await expect.poll(() => runner.status().isReady).toBe(true);
+
+	dir.write("env", "by hand");
+	await set("new");
+	await expect.poll(() => dir.read("env")).toBe("A=new\n");
+	expect([dir.read(".env.foreign"), dir.isPrivate(".env.foreign")]).toEqual(["by hand", true]);
+});
+
 /** Starts a command that has a cache from an earlier run. */
 async function startWithCache({ dir, configOf, start }: Awaited<ReturnType<typeof setUp>>) {
 	const args = ["-cache=~/cache", "sh", "-c", "echo $A >>~/starts"];
@@ -97,9 +134,9 @@ test("the cache does not hide a missing permission", async () => {
 test("fallback values and secrets do not reach the cache, which only its owner can read", async () => {
 	const { dir, configOf, cached } = await setUp();
 	const config = configOf(["-cache=~/cache", "true"]);
-	const outputs = new Outputs(silentLogger, () => {});
+	const outputs = new Outputs({ logger: silentLogger, system: nodeSystem, print() {} }, () => true);
 	const write = (forCache?: Map<string, string>) =>
-		outputs.write({ forFile: new Map([["A", "secret"]]), forCache } as never, config);
+		outputs.commit({ forFile: new Map([["A", "secret"]]), forCache, config } as never);
 
 	await write(new Map([["A", "read"]]));
 	await write(undefined);

@@ -23,6 +23,8 @@ export interface Session {
 	 * in that case.
 	 */
 	isDegraded(): boolean;
+	/** Returns whether every source has responded, and the agent has confirmed its data with the latest reads. */
+	isFresh(): boolean;
 	/** Returns Vault's responses, or undefined until there is one for every secret. */
 	secretResponses(): readonly SourceResponse[] | undefined;
 	/** Returns why the last keys of a source stay in use although the agent no longer has them, if that is so. */
@@ -68,6 +70,8 @@ export function openSession(options: {
 	const lostKeys = new Map<string, string>();
 	/** The message about each source that has responded before, and is now denied, by its ID. */
 	const denials = new Map<string, string>();
+	/** The IDs of the agent's sources whose last read has failed. */
+	const unreadable = new Set<string>();
 	let lastChange: { readonly atMs: number; readonly cause: string } | undefined;
 	const tool = {
 		name: "disco-env",
@@ -123,6 +127,7 @@ export function openSession(options: {
 	};
 
 	const onDenial = (source: Source, isDenied: boolean) => {
+		unreadable.delete(source.id);
 		if (!isDenied) denials.delete(source.id);
 		else if (responses.has(source.id))
 			denials.set(
@@ -160,13 +165,17 @@ export function openSession(options: {
 		onResponse,
 		onKeysLost,
 		onDenial,
-		onTransientError,
+		onTransientError(source) {
+			if (responses.has(source.id) && !(source.kind === "prefix" && source.optional)) unreadable.add(source.id);
+			onTransientError();
+		},
 		onFailure,
 	});
 
 	return {
 		responses: allResponses,
 		isDegraded: () => hasFailedRead && allResponses() === undefined,
+		isFresh: () => allResponses() !== undefined && unreadable.size + denials.size + lostKeys.size === 0,
 		secretResponses() {
 			const all = orderedResponses(secretSources, responses);
 			return all.length === secretSources.length ? all : undefined;

@@ -34,7 +34,7 @@ export function watchSources(options: {
 	/** Called when the read of a required source is denied, and with false when one succeeds. */
 	readonly onDenial: (source: AgentSource, isDenied: boolean) => void;
 	/** Called after each failed read that will be retried. */
-	readonly onTransientError: () => void;
+	readonly onTransientError: (source: AgentSource) => void;
 	readonly onFailure: (error: DiscoError) => void;
 }): SourceWatcher {
 	const { config, logger, clock, random } = options;
@@ -77,7 +77,7 @@ export function watchSources(options: {
 				const isDenied = denialReason(error) !== undefined;
 				// The cache and the defaults stand in for an agent that is not responding. They must not hide a missing
 				// permission.
-				if (!isDenied) options.onTransientError();
+				if (!isDenied) options.onTransientError(source);
 				else if (!isOptional(source)) options.onDenial(source, true);
 				if (config.once && (attempt >= config.retry.attemptsMax || !error.retryable)) return "stop";
 

@@ -33,6 +33,8 @@ export class Applier<Version> {
 	#good: Version | undefined;
 	/** The attempts with the wanted version. */
 	#attempts: CommandAttempts | undefined;
+	/** How often the wanted version may still be tried and rolled back. */
+	#triesLeft = rollbacksMax;
 	#changeProblem: Problem | undefined;
 	#repairProblem: Problem | undefined;
 
@@ -91,6 +93,7 @@ export class Applier<Version> {
 		if (reloads) this.#loaded = undefined;
 
 		this.#attempts = undefined;
+		this.#triesLeft = rollbacksMax;
 		if (this.#changeProblem !== undefined) this.#changeProblem = { ...this.#changeProblem, isFinal: false };
 		this.#plans.follow(this.#change());
 	}
@@ -128,7 +131,6 @@ export class Applier<Version> {
 	}
 
 	async *#tryUntilSettled(attempts: CommandAttempts, lateFailure: Failure | undefined): Plan {
-		let triesLeft = rollbacksMax;
 		let failure = lateFailure ?? (await this.#attempt(this.#wanted as Version, { kind: "change" }, attempts));
 
 		while (failure !== undefined) {
@@ -141,19 +143,19 @@ export class Applier<Version> {
 			const isBlameless = this.#steps.isBlameless?.(wanted, failure) === true;
 			const fallback = this.#fallbackFor(wanted, failure);
 			const isRejected = step === "verify" ? !isBlameless || fallback === undefined : step === "write";
-			if (outcome !== "unstarted" && isRejected) triesLeft = 0;
+			if (outcome !== "unstarted" && isRejected) this.#triesLeft = 0;
 
 			// After an unknown outcome, the rollback is the one further attempt.
 			const isLast = outcome === "unknown" && fallback !== undefined;
 			const purpose = { kind: "rollback", cause: failure } as const;
 			const second =
 				fallback === undefined ? undefined : await this.#attempt(fallback, purpose, isLast ? attempts : undefined);
-			if (fallback !== undefined && second === undefined) triesLeft--;
+			if (fallback !== undefined && second === undefined) this.#triesLeft--;
 
 			const isCauseElsewhere = isBlameless && !isLast && second?.outcome === "failed" && second.step !== "write";
 			if (isCauseElsewhere && (await this.#putBack(wanted, failure))) return;
 
-			const hasWork = triesLeft > 0 || second !== undefined;
+			const hasWork = this.#triesLeft > 0 || second !== undefined;
 			if (pauseMs === undefined || !hasWork || isLast || second?.outcome === "unknown" || this.#isLastChance) {
 				this.#changeProblem = { error, isFinal: true };
 				if (!this.#isLastChance && !isRejected) this.#steps.onGiveUp?.(failure);
@@ -161,7 +163,7 @@ export class Applier<Version> {
 			}
 
 			yield { pauseMs, until: this.#watchForLateLoad(failure) };
-			if (triesLeft > 0) failure = await this.#attempt(this.#wanted as Version, { kind: "change" }, attempts);
+			if (this.#triesLeft > 0) failure = await this.#attempt(this.#wanted as Version, { kind: "change" }, attempts);
 		}
 	}
 

@@ -7,7 +7,7 @@ import { startWatchdog } from "./watchdog.ts";
 export interface Child {
 	/** The program's name for the log, without its arguments, which may contain secrets. */
 	readonly name: string;
-	readonly program: Omit<SupervisedProgram, "exited">;
+	readonly program: Pick<SupervisedProgram, keyof SupervisedProgram>;
 	/** Whether the name was an executable file at the start. If that disappears, the name is still no shell builtin. */
 	readonly wasFile: boolean;
 	/** Resolves when the run is over. */

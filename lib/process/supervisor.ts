@@ -81,7 +81,7 @@ export class SupervisedProgram {
 	readonly #startedAtMs: number;
 	#exitStatus: ChildExitStatus | undefined;
 	/** The last signal that asked the program to exit, and a promise for its delivery. */
-	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void> } | undefined;
+	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void>; readonly isAfterExit: boolean } | undefined;
 	#stopped: Promise<void> | undefined;
 	// Whether the program had a handler for the reload signal when we last checked.
 	#hadHandler = false;
@@ -133,6 +133,11 @@ export class SupervisedProgram {
 	/** Whether the program was sent a signal that asks it to exit. */
 	get wasAskedToExit(): boolean {
 		return this.#termination !== undefined;
+	}
+
+	/** Whether it was asked to exit before it did. Signals for the processes that a crash leaves behind do not count. */
+	get exitedOnRequest(): boolean {
+		return this.hasExited && this.#termination?.isAfterExit === false;
 	}
 
 	/** Forwards a signal that this process has received. */
@@ -218,7 +223,7 @@ export class SupervisedProgram {
 	#terminate(signal: NodeJS.Signals): void {
 		const sentByTerminal = hasOwnSession(this.#spec) ? Promise.resolve(false) : wasSentByTerminal(signal);
 		const sent = sentByTerminal.then((isFromTerminal) => this.#processes.terminate(signal, isFromTerminal));
-		this.#termination = { signal, sent };
+		this.#termination = { signal, sent, isAfterExit: this.hasExited && !this.exitedOnRequest };
 	}
 
 	async #stop(killSignal: NodeJS.Signals | undefined): Promise<void> {
