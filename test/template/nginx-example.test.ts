@@ -221,6 +221,18 @@ test("the script finds its nginx after its own files were deleted", async () => 
 	expect(site.read("nginx.pid")).toBe(master);
 });
 
+test("the script finds its nginx despite a stale pid file, and reloads at the same time all succeed", async () => {
+	const site = prepare();
+	await render(site);
+	const results = await Promise.all([reload(site), reload(site), reload(site)]);
+	expect(results.map(({ exitCode }) => exitCode)).toEqual([0, 0, 0]);
+
+	const master = site.read("nginx.pid");
+	writeFileSync(site.path("nginx.pid"), `${process.pid}\n`);
+	expect(await reload(site)).toMatchObject({ exitCode: 0 });
+	expect(site.read("nginx.pid")).toBe(master);
+});
+
 test("the script signals neither another program nor another nginx with the saved process ID", async () => {
 	const [other, site] = [prepare(), prepare()];
 	await serve(other);

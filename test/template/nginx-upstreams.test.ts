@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { createServer } from "node:net";
 import { resolve } from "node:path";
@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { isolated } from "../support/isolated.ts";
-import { outcome, succeed } from "../support/programs.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { prepareExampleSite } from "./example-site.ts";
 
@@ -102,6 +102,48 @@ test("forget marks the containers as down in http and in stream, and keeps the o
 	expect(await site.reload("forget", site.path(""))).toMatchObject({ exitCode: 0, stderr: "" });
 	expect([await site.ask(), await site.ask(), await site.askPort(8081)]).toEqual(["fixed", "fixed", 204]);
 	await expect(site.askPort(8082)).rejects.toMatchObject({ code: "ECONNRESET" });
+});
+
+test("the script reloads its own nginx without the pid file, and no other", async () => {
+	const [site, other] = [prepare(), prepare()];
+	await Promise.all([site.render(), other.render()]);
+	await Promise.all([site.startNginx(), other.startNginx()]);
+	expect([await site.ask(), await other.ask()]).toEqual([502, 502]);
+	rmSync(site.path("own.pid"));
+
+	await site.addInstance("a");
+	await Promise.all([site.render(), other.render()]);
+	expect(await site.reload()).toMatchObject({ exitCode: 0, stdout: "" });
+	expect([await site.ask(), await other.ask()]).toEqual(["a", 502]);
+});
+
+test("during an upgrade of nginx, the script fails until the previous master has no workers", async () => {
+	const site = prepare();
+	await site.render();
+	await site.startNginx();
+	await site.ask();
+	const previous = Number(site.read("own.pid"));
+	process.kill(previous, "SIGUSR2");
+	await eventually("two masters with a worker each", () => site.processes().length === 4);
+	expect(await site.reload()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("more than once") });
+
+	process.kill(previous, "SIGWINCH");
+	await eventually("the end of the previous worker", () => site.processes().length === 3);
+	await site.addInstance("a");
+	await site.render();
+	expect(await site.reload()).toMatchObject({ exitCode: 0 });
+	expect(await site.ask()).toBe("a");
+});
+
+test("forget follows a link to the generated file, and accepts that a file does not exist yet", async () => {
+	const site = prepare();
+	await site.addInstance("container", container);
+	await site.render(undefined, "generated");
+	const link = site.path("conf.d/upstreams.conf");
+	symlinkSync(site.path("generated"), link);
+
+	expect(await site.reload("forget", site.path("missing"), link)).toMatchObject({ exitCode: 0, stderr: "" });
+	expect(site.read("generated")).toContain(" down;");
 });
 
 test("a request that is connecting to a stopped container does not reach the next one with its address", async () => {
