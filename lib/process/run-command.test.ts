@@ -1,5 +1,8 @@
 import { execFileSync } from "node:child_process";
-import { describe, expect, it } from "vitest";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { toInvocation } from "./command.ts";
 import { runCommand } from "./run-command.ts";
 
@@ -34,6 +37,28 @@ describe("commands", () => {
 				console.log(await runCommand({ text: "exit 0" }, options).catch(classifyCommandError));`;
 			const node = [process.execPath, "--import=tsx", "--input-type=module", "-e", script];
 			expect(String(execFileSync("sh", ["-c", 'ulimit -n 256 && exec "$@"', "sh", ...node]))).toBe("unstarted\n");
+		},
+	);
+
+	// Other systems than Linux get execa's pipes.
+	it.for([process.platform, "darwin"])(
+		"nothing waits for a daemon that keeps the output open, and it can still write after our exit (%s)",
+		{ timeout: 60_000 },
+		async (platform) => {
+			const dir = mkdtempSync(join(tmpdir(), "disco-daemon-"));
+			onTestFinished(() => rmSync(dir, { recursive: true }));
+
+			const daemon = `while [ -d ${dir} -a ! -e ${dir}/go ]; do sleep 0.05; done; seq 100000 && seq 100000 >&2 && touch ${dir}/alive`;
+			const script = `
+				import { runCommand } from "./lib/process/run-command.ts";
+				Object.defineProperty(process, "platform", { value: "${platform}" });
+				const options = { environment: process.env, timeoutMs: 20000, capture: true };
+				console.log(await runCommand({ text: "(${daemon}) & echo refused; exit 3" }, options).catch(String));`;
+			const output = execFileSync(process.execPath, ["--import=tsx", "--input-type=module", "-e", script]);
+			expect(String(output)).toContain("non-zero status 3: refused");
+
+			writeFileSync(join(dir, "go"), "");
+			await expect.poll(() => existsSync(join(dir, "alive")), { timeout: 20_000 }).toBe(true);
 		},
 	);
 
