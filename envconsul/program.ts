@@ -5,6 +5,8 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { openSyslog } from "../lib/log/syslog.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { destinationProblem, ownDestinations, releaseDestinations } from "../lib/node/own-destinations.ts";
+import { followWorkingDirectory } from "../lib/node/working-directory.ts";
 import { parseBool } from "../lib/options/flags.ts";
 import { forwardedSignals } from "../lib/process/forwarded-signals.ts";
 import { zombieWarning } from "../lib/process/process-one.ts";
@@ -75,6 +77,7 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 	// Still being process 1 means that the shell that reaps zombies could not be started.
 	if (process.pid === 1) logger.warn(zombieWarning);
 
+	await ownFile(config);
 	const removePidFile = writePidFile(config.pidFile);
 	let stopMetrics = async () => {};
 	try {
@@ -87,6 +90,7 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 			secrets,
 			logger,
 			print: (bytes) => writeSync(1, bytes),
+			fileProblem: destinationProblem,
 			onError(message) {
 				const redacted = secrets.redactor.redact(message);
 				printError(redacted);
@@ -97,7 +101,9 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 		let { origin } = config;
 		listenToSignals(runner, config, async () => {
 			try {
+				followWorkingDirectory();
 				const next = await readConfig(commandLine);
+				await ownFile(next.config);
 				for (const warning of next.warnings) logger.warn(warning);
 				runner.reload(next.config);
 				({ origin } = next.config);
@@ -200,6 +206,7 @@ function listenToSignals(runner: Runner, config: Config, reload: () => Promise<v
 	for (const signal of new Set([...forwardedSignals(), ...configuredSignals])) {
 		try {
 			onSignal(signal, () => {
+				if (signal === config.killSignal || signal === "SIGTERM") releaseDestinations();
 				if (signal === config.reloadSignal) void reload();
 				else runner.signal(signal);
 			});
@@ -222,6 +229,11 @@ function preventOrphanedChild(runner: Runner, compat: boolean): void {
 			process.exit(exitCode.general);
 		});
 	}
+}
+
+/** Keeps a second tool away from `-file`, unless it is written only once. Error: `DESTINATION_IN_USE`. */
+function ownFile({ file, once }: Config): Promise<void> {
+	return ownDestinations(file === undefined || once ? [] : [{ path: file.path }]);
 }
 
 /** Writes the PID file, and returns a function that removes it. */

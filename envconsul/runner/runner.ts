@@ -20,6 +20,8 @@ export interface RunnerOptions extends Surroundings {
 	/** The environment that disco-env was started with. */
 	readonly inheritedVariables: Variables;
 	readonly secrets: ProcessSecrets;
+	/** Returns why a reader of `-file` does not get its changes, if that is so. */
+	readonly fileProblem?: () => string | undefined;
 	/** Called with a one-line message that explains why disco-env is exiting. */
 	readonly onError: (message: string) => void;
 }
@@ -128,7 +130,7 @@ class ChildRunner implements Runner {
 	}
 
 	#problem(): string | undefined {
-		return this.#updater.problem ?? this.#resolver.refusal ?? this.#session?.problem();
+		return this.#updater.problem ?? this.#resolver.refusal ?? this.#session?.problem() ?? this.#options.fileProblem?.();
 	}
 
 	signal(signal: NodeJS.Signals): void {

@@ -1,3 +1,4 @@
+import { destinationProblem } from "../../lib/node/own-destinations.ts";
 import type { Haproxy } from "../haproxy/index.ts";
 import type { Reason } from "../report/reasons.ts";
 import { redactedStatus, type Status, templateStatus } from "../report/status.ts";
@@ -16,11 +17,11 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 	const expiries = secrets.expiries();
 	// A template that waits or has failed gives a more precise reason.
 	const isRendered = reports.every(({ state }) => state === "rendered");
-	const nginxProblem = isRendered ? session.nginx.problem() : undefined;
-	const problem = isRendered ? (nginxProblem ?? findDenial(session) ?? findRefusal(session)) : undefined;
+	const readerProblem = isRendered ? (session.nginx.problem() ?? destinationProblem()) : undefined;
+	const problem = isRendered ? (readerProblem ?? findDenial(session) ?? findRefusal(session)) : undefined;
 
 	const status: Status = {
-		Ready: isRendered && nginxProblem === undefined && haproxyProblem === undefined && routes?.Ready !== false,
+		Ready: isRendered && readerProblem === undefined && haproxyProblem === undefined && routes?.Ready !== false,
 		Agent: client.address,
 		Watches: watches.size(),
 		WatchRestarts: health.restarts(),
