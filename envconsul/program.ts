@@ -1,6 +1,5 @@
 import { rmSync, writeFileSync, writeSync } from "node:fs";
 import { clientOptionsFromEnvironment, createClient, withToolAccess } from "../client/index.ts";
-import { announceRefusedStart, describeCause, describeRefusedReload } from "../client/refusals.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { openSyslog } from "../lib/log/syslog.ts";
@@ -14,6 +13,7 @@ import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { oneLine } from "../lib/text/index.ts";
 import { limitMessage } from "../lib/text/limit-message.ts";
+import { announceRefusedStart, describeCause, describeRefusedReload } from "../protocol/tools/refusals.ts";
 import { type CommandLine, parseCommandLine, usage } from "./config/command-line.ts";
 import { buildClientOptions, buildConfig, type Config, mergeLayers } from "./config/config.ts";
 import { findIneffectiveSettings } from "./config/ineffective-settings.ts";

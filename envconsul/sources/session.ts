@@ -1,9 +1,9 @@
 import { type Client, createClient, refuseHiddenReads } from "../../client/index.ts";
-import { identifyConfiguration } from "../../client/refusals.ts";
 import { type Clock, createQuiescence, type Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import { createHiddenEntriesWarner } from "../../protocol/tools/hidden-entries.ts";
+import { identifyConfiguration } from "../../protocol/tools/refusals.ts";
 import type { Config } from "../config/config.ts";
 import { announcedState, describeSource } from "../report/announcement.ts";
 import { orderedResponses, type SourceResponse } from "../variables/environment.ts";

@@ -5,6 +5,7 @@
 
 export { isReadFunction } from "./api.ts";
 export type { FunctionContext } from "./context.ts";
+export { describeNoInstance } from "./optional-service.ts";
 export { recordTypes } from "./record-types.ts";
 export { countMatches, loadRegex } from "./regex.ts";
 export { createFunctions, functionNames, isPure, preloadFunctions } from "./registry.ts";

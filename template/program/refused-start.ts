@@ -1,4 +1,4 @@
-import { announceRefusedStart, describeCause } from "../../client/refusals.ts";
+import { announceRefusedStart, describeCause } from "../../protocol/tools/refusals.ts";
 import { type CommandLine, loadConfig, type RuntimeConfig } from "../config/index.ts";
 import type { Status } from "../report/status.ts";
 import { openSource } from "../sources/agent-client.ts";

@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { watch } from "chokidar";
-import { describeCause } from "../../client/refusals.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { isShortage } from "../../lib/process/shortage.ts";
+import { describeCause } from "../../protocol/tools/refusals.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import type { Template } from "../runner/index.ts";
 import { isPartial } from "./partials.ts";

@@ -1,10 +1,5 @@
 import type { TemplateReport } from "../runner/index.ts";
 
-/** Returns the service and the reason, for a list that is empty because the service has no healthy instance. */
-export function describeNoInstance(service: string): string {
-	return `${service}: it has no healthy instance; start one, correct the name, or add "optional" to the call`;
-}
-
 /**
  * Returns why a file lists no server for a service, or undefined. `findForBackend` returns why all healthy instances of
  * a `haproxyServers` call are left out. It comes first, because that can change without a new rendering.

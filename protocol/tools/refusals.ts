@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
-import { errorCode, errorMessage } from "../lib/errors.ts";
-import type { Client } from "./client.ts";
+import { errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Announcement } from "../api/index.ts";
 
 // Tells the agent that a tool has refused its configuration or a template. Otherwise only the tool's log would show it.
 
@@ -26,6 +26,12 @@ export function describeCause(error: unknown): string {
 /** Returns the problem of a tool that keeps running with what it had before a reload. */
 export function describeRefusedReload(error: unknown): string {
 	return `it has refused to reload (${describeCause(error)}), so the edit has no effect, and its next start would fail; correct the configuration or template, and reload again`;
+}
+
+/** The part of the agent's client that is needed here. */
+interface Client {
+	readonly consumers: { announce(announcement: Announcement, options: { readonly timeoutMs: number }): Promise<void> };
+	close(): void;
 }
 
 interface RefusedStart {
