@@ -67,7 +67,8 @@ export class Updater {
 	get problem(): string | undefined {
 		const { problem, wanted, loaded } = this.#applier;
 		const { lockProblem } = this.#parts.restarts;
-		const lock = lockProblem !== undefined && !sameRevision(this.#parts.latest(), loaded) ? lockProblem : undefined;
+		const isBehind = () => this.#parts.outputs.needsRewrite || !sameRevision(this.#parts.latest(), loaded);
+		const lock = lockProblem !== undefined && isBehind() ? lockProblem : undefined;
 		if (problem === undefined || problem.error instanceof FailedTrial) return lock;
 
 		if (this.#tried?.failure?.step === "write")

@@ -6,6 +6,9 @@ const { values } = parseArgs({
 	options: { first: { type: "string", default: "1" }, seeds: { type: "string", default: "300000" } },
 });
 
+// Each abort of a signal creates an error, whose stack would take much of the time.
+Error.stackTraceLimit = 0;
+
 const [first, count] = [Number(values.first), Number(values.seeds)];
 const violations: string[] = [];
 for (let seed = first; seed < first + count; seed++) {
