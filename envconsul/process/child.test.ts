@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/clock.ts";
 import { checkStart, startChild } from "./child.ts";
 
@@ -13,7 +14,7 @@ test("a program that is deleted just after its start is not mistaken for a shell
 	const variables = new Map([["PATH", directory]]);
 	const path = process.env["PATH"];
 
-	const starting = startChild({ command, variables, path, scope: "child", clock: nodeClock }, () => {});
+	const starting = startChild({ command, variables, path, scope: "child", clock: nodeClock, logger: silentLogger });
 	rmSync(join(directory, "app"));
 	const child = await starting;
 	await child.ended;

@@ -36,8 +36,8 @@ const retryMs = 2_000;
 const casAttemptsMax = 20;
 
 /**
- * Waits for the restart lock, retrying after errors. `onError` gets their messages, or undefined for an outage. Returns undefined if `signal` is
- * aborted first.
+ * Waits for the restart lock, retrying after errors. `onError` gets their messages, or undefined for an outage.
+ * Returns undefined if `signal` is aborted first.
  */
 export async function acquireRestartLock(options: {
 	readonly client: Client;

@@ -21,6 +21,7 @@ function sessionWith(keys: readonly string[], compat: boolean): Session {
 		responses: () => responses,
 		secretResponses: () => [],
 		isDegraded: () => false,
+		isFresh: () => true,
 		problem: () => undefined,
 		close() {},
 	};

@@ -98,6 +98,17 @@ test("a program that fails after a change gets back the cache with which it has 
 	expect(cached()).toBe("cached");
 });
 
+test("with a lock but no probe, a program that fails after a change gets its previous variables", async () => {
+	const { dir, set, start } = await setUp();
+	const runner = start("-restart-lock=lock", "sh", "-c", "echo $A >>~/starts; test $A != bad && exec sleep 600");
+	await expect.poll(() => dir.read("starts")).toBe("old\n");
+
+	await set("bad");
+	await expect.poll(() => runner.status().counts.refused).toBe(1);
+	await expect.poll(() => dir.read("starts")).toMatch(/bad\nold\n$/);
+	expect(runner.status()).toMatchObject({ isReady: true, isRunning: true, counts: { starts: 7 } });
+});
+
 test("a foreign text is kept beside the file when a change replaces it", async () => {
 	const { dir, set, start } = await setUp();
 	const runner = start("-file=~/env", "-on-change=none");

@@ -105,8 +105,8 @@ export class WrittenFiles<Content> {
 	}
 
 	/**
-	 * Returns a function to call after each run of the command for these files. A command such as `mv` or `sed -i` changes
-	 * its file every time, which is no foreign change. A change during a single later run is one.
+	 * Returns a function to call after each run of the command for these files. A command such as `mv` or `sed -i`
+	 * changes its file every time, which is no foreign change. A change during a single later run is one.
 	 */
 	allowEditsByCommand(paths: () => readonly string[]): () => Promise<void> {
 		let hadEdited = true;

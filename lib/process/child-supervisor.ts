@@ -135,8 +135,8 @@ async function stopChildOf(state: State, signal: NodeJS.Signals | undefined): Pr
 }
 
 /**
- * Makes the program stop if the tool is killed, because it would keep its old data and its port unnoticed. A daemon that
- * has detached itself is not affected.
+ * Makes the program stop if the tool is killed, because it would keep its old data and its port unnoticed. A daemon
+ * that has detached itself is not affected.
  */
 export function guardProgram(program: SupervisedProgram, spec: StopSpec, log: Logger): void {
 	// The kernel already ends everything with a container's first process.

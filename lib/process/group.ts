@@ -22,7 +22,7 @@ export function signalGroup(leader: number, signal: NodeJS.Signals): void {
 	signalProcess(process.platform === "win32" ? leader : -leader, signal);
 }
 
-/** Resolves once no process in the group is running. Any that remain after `timeoutMs` are killed, after a call of `onKill`. */
+/** Resolves once no process in the group is running. After `timeoutMs`, it calls `onKill` and kills the rest. */
 export function waitForGroupExit(leader: number, timeoutMs: number, clock: Clock, onKill: () => void): Promise<void> {
 	const deadlineMs = clock.monotonicMs() + timeoutMs;
 

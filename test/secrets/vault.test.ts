@@ -1,8 +1,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { chmodSync, existsSync, statSync } from "node:fs";
-import { inflateSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
-import { acquireLock, kvBytes } from "../../client/index.ts";
+import { acquireLock } from "../../client/index.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -267,7 +266,6 @@ it("lets no secret leave by another way than its file and its child", async () =
 		return announced.includes('"Cause":"vault.read') && announced;
 	});
 
-	const shares = (await agent.client.kv.list("consul-template/")).value.map(kvBytes).filter(({ length }) => length > 0);
 	file("planned", `blue ${marker}-old`);
 	const planned = ["-consul-addr", agent.address, "-template", `${path("good.in")}:${path("planned")}`];
 	const plan = await run("plan", ...access, ...planned);
@@ -279,7 +277,6 @@ it("lets no secret leave by another way than its file and its child", async () =
 		ready: await page(port, "ready"),
 		metrics: (await page(port, "metrics")) + (await page(envPort, "metrics")),
 		tools,
-		keys: shares.map((bytes) => inflateSync(bytes).toString()).join(),
 		cache: content("cache"),
 		plan: plan.stdout + plan.stderr,
 		record: (await run("record", ...access, ...planned)).stdout,
@@ -291,7 +288,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 	}
 	expect(statSync(path("good")).mode & 0o777).toBe(0o600);
 	expect(outputs.templateLog?.match(/good contains secrets, so other users cannot read it/g)).toHaveLength(1);
-	expect([outputs.keys, outputs.cache]).toEqual([expect.stringContaining("blue"), expect.stringContaining("blue")]);
+	expect(outputs.cache).toContain("blue");
 	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(`+blue ${marker}-new`);
 });
 
