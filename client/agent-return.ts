@@ -53,7 +53,9 @@ export class AgentReturn {
 	 * also ends the pause.
 	 */
 	async pauseAfter(error: unknown, pauseMs: number, signal: AbortSignal): Promise<void> {
-		if (!mayBeOutage(error) || signal.aborted) return pause(pauseMs, this.#clock, signal);
+		const isServerError = error instanceof HttpStatusError && error.status >= 500;
+		const mayBeOutage = isServerError || isClientError(error, "AGENT_UNREACHABLE", "REQUEST_TIMEOUT");
+		if (!mayBeOutage || signal.aborted) return pause(pauseMs, this.#clock, signal);
 
 		this.failed(error);
 		await new Promise<void>((resolve) => {
@@ -137,10 +139,4 @@ export function reportingTo(agentReturn: AgentReturn, requester: Requester): Req
 		request: (options) => report(requester.request(options)),
 		call: (options) => report(requester.call(options)),
 	};
-}
-
-/** Returns whether an error can mean that the agent or its cluster is down, as opposed to a refusal. */
-export function mayBeOutage(error: unknown): boolean {
-	const isServerError = error instanceof HttpStatusError && error.status >= 500;
-	return isServerError || isClientError(error, "AGENT_UNREACHABLE", "REQUEST_TIMEOUT");
 }

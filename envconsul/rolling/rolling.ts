@@ -1,4 +1,3 @@
-import { mayBeOutage } from "../../client/agent-return.ts";
 import { acquireLock, type Client, type HeldLock } from "../../client/index.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
@@ -64,7 +63,8 @@ export async function acquireRestartLock(options: {
 		} catch (error) {
 			if (signal.aborted) break;
 			const message = `restart-lock ${config.lock}: ${errorMessage(error)}`;
-			onError(mayBeOutage(error) ? undefined : message);
+			const mayBeOutage = error instanceof DiscoError && error.retryable;
+			onError(mayBeOutage ? undefined : message);
 			logger.warn(`${message}; retrying`);
 			await pause(retryMs, clock, signal);
 		}
