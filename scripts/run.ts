@@ -47,6 +47,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 	sim: {
 		seeds: script("scripts/sim-seeds.ts", "clusters under faults, one for each seed"),
 		env: script("envconsul/testing/main.ts", "disco-env under faults, one run for each seed"),
+		template: script("scripts/sim-template.ts", "disco-template under faults, one run for each seed"),
 		gossip: script("scripts/sim.ts", "one gossip pool under faults"),
 		large: script("scripts/sim-large.ts", "one gossip pool of up to 10,000 members", ...largeHeap),
 		scale: script("scripts/sim-scale.ts", "how fast gossip spreads, and false alarms", ...largeHeap),

@@ -32,7 +32,9 @@ test.each([
 
 test("HAProxy does not load an old file after the new one could not be written", async () => {
 	const { proxy, reload, change } = runningProxy(undefined);
-	await expect(proxy.useWrite(() => Promise.reject(new Error("disk full")))("")).rejects.toThrow("disk full");
+	await expect(proxy.useWrite(() => Promise.reject(new Error("disk full")))("", { keepsPlaced: true })).rejects.toThrow(
+		"disk full",
+	);
 	await change();
 	expect(reload).not.toHaveBeenCalled();
 });

@@ -15,6 +15,10 @@ const calmMs = 2 * commandRetryDelay.maxMs;
 /** The length of a series, unless the program is down. A reload can disturb a program that serves. */
 const repairsMax = 10;
 
+export function isLacking(observation: Observation): boolean {
+	return observation === "down" || observation === "differs";
+}
+
 /**
  * Gives one program the wanted version of its files or variables, with retries, rollbacks and repairs. Its owner calls
  * `want` with each new version, and `advance` whenever `isDue` holds. It calls neither while `advance` runs.
@@ -226,8 +230,7 @@ export class Applier<Version> {
 	}
 
 	get #isLacking(): boolean {
-		const observation = this.#observe();
-		return observation === "down" || observation === "differs";
+		return isLacking(this.#observe());
 	}
 
 	/** Loads the files again whenever the program lacks them, with growing pauses if that happens again and again. */

@@ -4,6 +4,7 @@ import { errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { writeFileAtomic } from "../node/atomic-file.ts";
 import { resolveDestination } from "../node/destination.ts";
+import { followWorkingDirectory } from "../process/working-directory.ts";
 
 /** How often a tool compares its files with what it has written. An unchanged file costs one `stat`. */
 export const comparisonIntervalMs = 30_000;
@@ -56,6 +57,7 @@ export class WrittenFiles<Content> {
 		const entry = this.#entries.get(path);
 		if (entry === undefined) return undefined;
 
+		followWorkingDirectory();
 		const isForeign = await this.#isForeign(path, entry);
 		return { content: entry.content, attributes: entry.attributes, isForeign };
 	}
@@ -66,6 +68,7 @@ export class WrittenFiles<Content> {
 	): Promise<{ readonly foreign: readonly string[]; readonly mayRewrite: boolean }> {
 		const foreign: string[] = [];
 		let mayRewrite = false;
+		followWorkingDirectory();
 
 		for (const path of paths) {
 			const entry = this.#entries.get(path);
@@ -146,7 +149,7 @@ export class WrittenFiles<Content> {
 
 /** Words the problem of files that have used up their rewrites. */
 export function explainForeignFiles([path]: readonly string[]): string {
-	return `another program keeps changing ${path}, so it is left alone until the next change; stop that program, or give it a copy of the file`;
+	return `another program keeps changing ${path}, so it is left alone until the next change; give that program a copy of the file, and restart this one`;
 }
 
 /** Returns undefined if the file is missing or out of reach. A write then reports why. */

@@ -7,6 +7,7 @@ import { isMainProcess } from "./process-one.ts";
 import { hasProcessTable, readProcess } from "./process-table.ts";
 import { wasSentByTerminal, watchTerminal } from "./terminal-signals.ts";
 import { childOrGroup, type ProcessSet, ProcessTree, treeMarker } from "./tree.ts";
+import { followWorkingDirectory } from "./working-directory.ts";
 
 /** How a process terminated: with an exit code, or by a signal. */
 export interface ChildExitStatus {
@@ -81,7 +82,9 @@ export class SupervisedProgram {
 	readonly #startedAtMs: number;
 	#exitStatus: ChildExitStatus | undefined;
 	/** The last signal that asked the program to exit, and a promise for its delivery. */
-	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void>; readonly isAfterExit: boolean } | undefined;
+	#termination:
+		| { readonly signal: NodeJS.Signals; readonly sent: Promise<void>; readonly isAfterExit: boolean }
+		| undefined;
 	#stopped: Promise<void> | undefined;
 	// Whether the program had a handler for the reload signal when we last checked.
 	#hadHandler = false;
@@ -92,6 +95,7 @@ export class SupervisedProgram {
 	static async start(spec: ProgramSpec, clock: Clock): Promise<SupervisedProgram> {
 		if (!hasOwnSession(spec)) watchTerminal();
 
+		followWorkingDirectory();
 		const child = spawnProgram(spec);
 		await once(child, "spawn");
 		return new SupervisedProgram(child, spec, clock);

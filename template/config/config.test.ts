@@ -72,6 +72,7 @@ describe("configuration", () => {
 			partials = ["all/*.tpl"]`);
 		expect(load(["-config", path]).templates[0]).toEqual({
 			contents: "c",
+			commandAtStart: true,
 			destination: "/d",
 			engine: "go",
 			command: { argv: ["a", "b c"] },

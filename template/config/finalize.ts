@@ -311,6 +311,7 @@ function templateConfig(layer: TemplateLayer, topLevel: ConfigLayer, mode: RunMo
 		...optional("verify", nonEmptyCommand(layer.verify)),
 		verifyTimeoutMs: layer.verifyTimeoutMs ?? 30_000,
 		onFail: resolveOnFail(layer, "template"),
+		commandAtStart: layer.commandAtStart ?? true,
 		...optional("maxAgeMs", layer.maxAgeMs),
 		onStale: resolveOnStale(layer, layer.forEach === undefined ? undefined : "template with for_each"),
 		...optional("forEach", layer.forEach),
@@ -379,7 +380,17 @@ function resolveOnStale(
 function groupConfig(layer: GroupLayer, topLevel: ConfigLayer, mode: RunMode): GroupConfig {
 	const name = layer.name ?? "";
 	const templates = (layer.templates ?? []).map((template) => {
-		for (const key of ["command", "exec", "verify", "onFail", "maxAgeMs", "onStale", "wait", "errorFatal"] as const) {
+		for (const key of [
+			"command",
+			"commandAtStart",
+			"exec",
+			"verify",
+			"onFail",
+			"maxAgeMs",
+			"onStale",
+			"wait",
+			"errorFatal",
+		] as const) {
 			if (template[key] !== undefined) {
 				const configKey = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 				throw new DiscoError(
@@ -403,6 +414,7 @@ function groupConfig(layer: GroupLayer, topLevel: ConfigLayer, mode: RunMode): G
 			...optional("command", command),
 			commandTimeoutMs,
 			commandEnvironment,
+			commandAtStart: layer.commandAtStart ?? true,
 			...optional("verify", verify),
 			verifyTimeoutMs,
 			onFail,

@@ -164,6 +164,7 @@ export interface TemplateLayer {
 	readonly verify?: Command;
 	readonly verifyTimeoutMs?: number;
 	readonly onFail?: string;
+	readonly commandAtStart?: boolean;
 	readonly maxAgeMs?: number;
 	readonly onStale?: string;
 	readonly forEach?: string;
@@ -179,6 +180,7 @@ export interface GroupLayer {
 	readonly verify?: Command;
 	readonly verifyTimeoutMs?: number;
 	readonly onFail?: string;
+	readonly commandAtStart?: boolean;
 	readonly maxAgeMs?: number;
 	readonly onStale?: string;
 	readonly errorFatal?: boolean;

@@ -57,6 +57,8 @@ export interface TemplateConfig {
 	readonly verifyTimeoutMs: number;
 	/** What to do if `command` or `verify` fails. */
 	readonly onFail: OnFail;
+	/** Whether `command` runs once at the start, even if the file is up to date. */
+	readonly commandAtStart: boolean;
 	/**
 	 * How long the file's data may go without being confirmed by its source before `onStale` takes effect; undefined
 	 * means no limit.
@@ -107,6 +109,7 @@ export type ActionsConfig = Pick<
 	TemplateConfig,
 	| "command"
 	| "commandTimeoutMs"
+	| "commandAtStart"
 	| "commandEnvironment"
 	| "verify"
 	| "verifyTimeoutMs"

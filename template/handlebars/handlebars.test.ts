@@ -28,6 +28,7 @@ const config: TemplateConfig = {
 	verifyTimeoutMs: 0,
 	onFail: "keep",
 	prune: false,
+	commandAtStart: true,
 };
 const data: Readonly<Record<string, unknown>> = {
 	"kv.block(json)": '{"b":{"10":"x","9":"y"},"html":"<a&b>","n":12345678,"list":[1,2]}',

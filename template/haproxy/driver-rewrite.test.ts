@@ -11,6 +11,6 @@ it.each([
 	dir.write("cfg", dir.read("cfg") + edit);
 
 	await expect.poll(() => due).toContain(driver);
-	await driver.maintain("succeeded", /* isStuck */ false);
+	await driver.maintain(/* isStuck */ false, /* isRendered */ true);
 	expect(dir.read("cfg").includes("10.0.0.1:1")).toBe(hasServers);
 });

@@ -57,7 +57,7 @@ it("sends another service's instances only to a process that has loaded its rule
 	await write.before();
 	dir.write("cfg", fileFor("admin"));
 	write.after();
-	await expect(first.checkPorts()).rejects.toThrow("a port is in use");
+	await expect(first.beforeReload()).rejects.toThrow("a port is in use");
 	await expect(first.confirm()).rejects.toMatchObject({ code: "HAPROXY_NOT_LOADED" });
 	await first.settled(60_000);
 	expect([write.needsReload, ports(), dir.isPrivate(".cfg.reload")]).toEqual([true, [1, 2], true]);

@@ -1,18 +1,19 @@
+import { isLacking } from "../../lib/apply/applier.ts";
+import type { Observation } from "../../lib/apply/steps.ts";
 import type { Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { formatSocketAddress, type SocketAddress } from "../../lib/haproxy/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
-import type { CommandProgress, Finding, Repair } from "../runner/index.ts";
 import { BackendPool, type FileVersion } from "./backend-pool.ts";
 import { Connection } from "./connection.ts";
 import { type ConfigFile, parseConfigFile } from "./file-layout.ts";
-import { LoadedMark, type LoadedStructure, readRegularFile } from "./loaded-mark.ts";
+import type { LoadedStructure } from "./loaded-mark.ts";
 import type { PublishedBackend } from "./published-backend.ts";
 import { type Phase, ReloadState, type Trouble } from "./reload-state.ts";
 import type { ServersByBackend } from "./running-process.ts";
 import { type FoundSection, joinFile, parseSectionServers } from "./section.ts";
 import { reloadsWarning, ServerLines } from "./server-lines.ts";
-import type { Destination, DriverDependencies } from "./settings.ts";
+import type { Destination, DriverAccess, DriverDependencies } from "./settings.ts";
 import { type HaproxyStatus, isApplied } from "./status.ts";
 import { createWaiters, type Waiters } from "./waiters.ts";
 
@@ -21,13 +22,8 @@ const rewriteDelayMs = 1_000;
 /** A retry of `-exec` waits only briefly, because it delays all templates. A later process is still noticed. */
 const execRetryTimeoutMs = 1_000;
 
-/** A finding for the runner, in which the unit still has to choose the steps of a repair. */
-type DriverFinding = Exclude<Finding, Repair> | DriverRepair;
-
-interface DriverRepair extends Omit<Repair, "runsCommand" | "runsExec"> {
-	/** Whether the socket has worked and now fails. `isDown` also covers an HAProxy that may not have started yet. */
-	readonly hasDied: boolean;
-}
+/** `unstarted` means that no HAProxy has replied and no reload has run, as after a reboot. */
+type Sighting = Observation | "unstarted";
 
 /**
  * Makes the HAProxy processes of one file behave like a fresh start from the version that they have accepted. A process
@@ -44,7 +40,7 @@ export class Driver {
 	readonly #deps: DriverDependencies;
 	readonly #pool: BackendPool;
 	readonly #state: ReloadState;
-	readonly #mark: LoadedMark;
+	readonly #mark: ReturnType<DriverAccess["openMark"]>;
 	readonly #waiters: Waiters;
 	readonly #abort = new AbortController();
 	/** The backend that each watch of a template reads, until its signal is aborted. */
@@ -59,7 +55,10 @@ export class Driver {
 	#rewriteTimer: Timer | undefined;
 	#isRewriteDue = false;
 	#hasReportedTrouble = false;
+	#hasSettled = false;
 	#reloads = 0;
+	/** What the runner has last been woken for. */
+	#lastSighting: Sighting = "unknown";
 
 	constructor(
 		config: HaproxyConfig,
@@ -75,7 +74,7 @@ export class Driver {
 		this.#deps = deps;
 		this.hasBlock = hasBlock;
 		this.#state = new ReloadState(clock);
-		this.#mark = new LoadedMark(config.file ?? "", log);
+		this.#mark = deps.access.openMark(config.file ?? "");
 		this.#waiters = createWaiters(clock);
 
 		this.#pool = new BackendPool({
@@ -215,11 +214,22 @@ export class Driver {
 		if (structure !== undefined) this.#mark.set({ pids, structure });
 	}
 
+	/** Called before the command or `-exec` runs. Error: `HAPROXY_NOT_LOADED`. */
+	async beforeReload(): Promise<void> {
+		const sighting = this.observe();
+		if (sighting === "unstarted" || isLacking(sighting)) {
+			if (sighting !== "unstarted") this.#reportTrouble();
+			for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
+			await this.#rewrite(/* isStuck */ false);
+		}
+		await this.#checkPorts();
+	}
+
 	/**
 	 * Refuses to load a file while one of its new ports cannot be opened, because each attempt would make HAProxy pause
-	 * all of its ports for two seconds. Error: `HAPROXY_NOT_LOADED`.
+	 * all of its ports for two seconds.
 	 */
-	async checkPorts(): Promise<void> {
+	async #checkPorts(): Promise<void> {
 		const connection = this.#connections.find((each) => each.replies && this.#isOutdated(each));
 		if (connection?.loaded === undefined) return;
 
@@ -256,8 +266,8 @@ export class Driver {
 			);
 		}
 
+		if (pending().length === 0) this.#state.reloaded(this.#disk.file.text);
 		for (const connection of this.#connections) connection.awaitsProcess = false;
-		this.#state.confirmed();
 	}
 
 	/** Records that the file on the disk needs no reload any more. */
@@ -268,7 +278,7 @@ export class Driver {
 			if (this.#observesReloads && !this.#mustLoad(connection) && connection.loaded) connection.follow(this.#disk);
 		}
 
-		this.#state.applied(this.#disk.file.text);
+		this.#state.applied();
 		this.#clearMark();
 	}
 
@@ -295,24 +305,20 @@ export class Driver {
 	}
 
 	/**
-	 * Updates the servers in a file that its template has not written, and reports whether HAProxy needs a repair. It
-	 * must not overlap with the template's own steps. `isStuck` is set if the template cannot write new servers.
+	 * Updates the servers in a file that its template has not written, and returns whether it has done so. It must not
+	 * overlap with the template's own steps. `isStuck` is set if the template cannot write new servers.
 	 */
-	async maintain(commands: CommandProgress, isStuck: boolean): Promise<readonly DriverFinding[]> {
+	async maintain(isStuck: boolean, isRendered: boolean): Promise<boolean> {
 		this.#dropUnused();
 		this.#clearMark();
 
-		// The file may be from an earlier boot, so only an HAProxy that we have seen is started before the first rendering.
-		const kind = this.#state.trouble?.kind;
-		const mayRepairEarly = commands === "unstarted" && kind !== "unseen";
-		const mayRepair = commands === "succeeded" || mayRepairEarly || (commands === "exhausted" && kind === "down");
-		if (mayRepair) this.#reportTrouble();
+		// Until its start, it is no news that HAProxy does not reply.
+		const isStarted = this.#state.hasEverApplied || (isRendered && !this.isReloadedByExec);
+		if (isStarted || this.#state.trouble?.kind !== "unseen") this.#reportTrouble();
 
-		if (this.#isRewriteDue || (mayRepair && this.#needsRepair())) await this.#rewrite(isStuck);
-
-		const findings: DriverFinding[] = [...this.#state.takeNews()];
-		if (mayRepair && this.#needsRepair()) findings.push(this.#beginRepair());
-		return findings;
+		const before = this.#disk.file.text;
+		if (this.#isRewriteDue) await this.#rewrite(isStuck);
+		return this.#disk.file.text !== before;
 	}
 
 	#reportTrouble(): void {
@@ -322,27 +328,35 @@ export class Driver {
 		this.#deps.log.warn(`${this.#config.file}: ${reloadsWarning}: ${trouble.text}`);
 	}
 
-	#needsRepair(): boolean {
-		if (this.destination?.canRepair !== true) return false;
-		const isDue = this.#deps.once ? this.#needsOnlyRepair() : this.#state.needsRepair(this.#disk.file.text);
+	/** Says whether HAProxy has the file. It `differs` only if a reload can change that. */
+	observe(): Sighting {
+		if (this.destination?.canRepair !== true) return "unknown";
+		if (this.#findTrouble() === undefined) {
+			const hasFile = this.#connections.some(({ replies }) => replies);
+			return hasFile && !this.#connections.some(({ awaitsProcess }) => awaitsProcess) ? "current" : "unknown";
+		}
+
+		if (this.#isStart && !this.#state.isDue) return "unstarted";
+		const kind = this.#deps.once ? this.#findOnlyTrouble() : this.#state.trouble?.kind;
+		if (kind === undefined) return "unknown";
+		if (kind === "down") return "down";
+
 		// A reload cannot bring servers that the template has not written yet, or that were rolled back.
-		return isDue && (this.#hasOutdatedProcess || !this.#areServersText || !this.#hasOldServers);
+		const awaitsServers = !this.#hasOutdatedProcess && this.#areServersText && this.#hasOldServers;
+		return awaitsServers || this.#state.hasReloaded(this.#disk.file.text) ? "unknown" : "differs";
 	}
 
 	/** Decides about the one repair of `-once`. An HAProxy that has never replied may be dead, whatever the file says. */
-	#needsOnlyRepair(): boolean {
-		if (this.destination?.reloadedBy !== "command" || this.#state.isDue || this.#state.hasRepaired) return false;
+	#findOnlyTrouble(): "differs" | undefined {
+		if (!this.#hasSettled || this.destination?.reloadedBy !== "command" || this.#state.isDue) return undefined;
 
 		const kind = this.#findTrouble()?.kind;
-		return kind === "differs" || (kind === "unseen" && !this.#state.hasEverApplied);
+		return kind === "differs" || (kind === "unseen" && !this.#state.hasEverApplied) ? "differs" : undefined;
 	}
 
-	#beginRepair(): DriverFinding {
-		const hasDied = this.#findTrouble()?.kind === "down";
-		for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
-
-		const isRepeat = this.#state.beginRepair(this.#disk.file.text) && !this.#deps.once;
-		return { isRepeat, isDown: hasDied || this.#isStart, hasDied };
+	/** Whether the instances of a backend may be outdated. */
+	get hasFailingFeed(): boolean {
+		return this.lines.rendered.some(({ feed }) => feed.error !== undefined);
 	}
 
 	get #hasOldServers(): boolean {
@@ -386,7 +400,7 @@ export class Driver {
 	}
 
 	#readFile(): ConfigFile {
-		const text = this.#config.file && readRegularFile(this.#config.file, this.#deps.log);
+		const text = this.#config.file && this.#deps.access.readFile(this.#config.file);
 		return parseConfigFile(text ?? "", this.#disk.file);
 	}
 
@@ -478,7 +492,6 @@ export class Driver {
 	}
 
 	#processFound(file: ConfigFile, servers: ServersByBackend): FileVersion {
-		this.#state.processReplaced();
 		if (file.structure === this.#disk.file.structure && file.text !== "") return this.#disk;
 
 		// The user may have edited the file and reloaded HAProxy.
@@ -521,7 +534,9 @@ export class Driver {
 
 		const isUnreported = this.#state.trouble !== undefined && !this.#hasReportedTrouble;
 		const mayRewrite = this.#isRewriteDue && trouble === undefined;
-		if (isUnreported || mayRewrite || this.#state.hasNews || this.#needsRepair()) this.#deps.onMaintenanceDue();
+		const previous = this.#lastSighting;
+		this.#lastSighting = this.observe();
+		if (isUnreported || mayRewrite || this.#lastSighting !== previous) this.#deps.onMaintenanceDue();
 	}
 
 	/** Resolves when every reachable HAProxy has the latest state, or when the catalog is unknown after `timeoutMs`. */
@@ -531,6 +546,7 @@ export class Driver {
 		await Promise.all(backends.map((each) => each.waiters.until(() => !!each.goal, timeoutMs, this.#abort.signal)));
 
 		await this.#sync();
+		this.#hasSettled = true;
 	}
 
 	/** Returns why the program is not ready, in words that reveal no data. */

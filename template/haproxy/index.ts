@@ -20,6 +20,7 @@ export { Haproxy, serversId } from "./haproxy.ts";
 export { selectInstances } from "./instances.ts";
 export { readRegularFile } from "./loaded-mark.ts";
 export { commandRefusedError, mapText, RuntimeMap } from "./map.ts";
+export { createNodeAccess } from "./node-access.ts";
 export { parseServers } from "./parse-replies.ts";
 export type { AppliedChange } from "./published-backend.ts";
 export { extractStructure, sectionText, splitFile } from "./section.ts";

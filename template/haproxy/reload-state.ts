@@ -1,12 +1,7 @@
-import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/env/index.ts";
 
 /** How long trouble must last before it counts. The socket fails briefly whenever HAProxy is started or replaced. */
 const graceMs = 900;
-/** The pause between repairs with the same text. It starts again if HAProxy is in sync after twice the maximum. */
-const repairPause = { firstMs: 1_000, maxMs: 60_000 };
-/** The number of repairs with one text, unless HAProxy is down. A reload can disturb an HAProxy that serves. */
-const repairsMax = 10;
 
 /** The reason why HAProxy may not do what its file says. */
 export interface Trouble {
@@ -22,8 +17,8 @@ export interface Trouble {
 /**
  * Describes the file on the disk:
  *
- * - `applied`: it needs no reload. Servers change through the Runtime API. After trouble with that, a repair asks the
- *   runner for the command, although the template has not changed.
+ * - `applied`: it needs no reload. Servers change through the Runtime API. After trouble with that, the command runs
+ *   although the template has not changed.
  * - `newServers`: it has servers that the Runtime API could not apply, and that `verify` has to judge.
  * - `newStructure`: it has a change that only a reload can apply.
  *
@@ -31,25 +26,18 @@ export interface Trouble {
  */
 export type Phase = "applied" | "newServers" | "newStructure";
 
-/** Decides when HAProxy is reloaded. */
+/** Knows what the file on the disk needs, and how long HAProxy has been in trouble. */
 export class ReloadState {
 	#phase: Phase = "applied";
-	/** Whether a new process would show that a failed command has loaded the file after all. */
-	#mayLoadLate = false;
 	/** The last structure that HAProxy has not loaded although the reload seemed to succeed. */
 	#ignoredStructure: string | undefined;
 	/** The last text whose servers were rolled back, until the template writes again. */
 	#rejectedText: string | undefined;
-	/** The findings that the runner has not received yet. */
-	readonly #news = new Set<"recovered" | "loaded">();
 	readonly #clock: Clock;
 	#trouble: (Trouble & { readonly sinceMs: number }) | undefined;
 	#hasEverApplied = false;
-	/** The text for which the command was last due. */
-	#commandText: string | undefined;
-	#repair: { readonly text: string; readonly count: number; atMs: number; isLoaded: boolean } | undefined;
-	/** Whether HAProxy has not been in sync since the last repair began. */
-	#isRepairing = false;
+	/** The text of the last reload, until HAProxy is in sync. Loading it again would not end the trouble. */
+	#reloadedText: string | undefined;
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -67,7 +55,6 @@ export class ReloadState {
 	/** Records that a file was written. A new structure stays due when its servers change. */
 	written(phase: Phase): void {
 		if (this.#phase !== "newStructure" && phase !== "applied") this.#phase = phase;
-		this.#mayLoadLate ||= this.isDue;
 		this.#rejectedText = undefined;
 	}
 
@@ -80,10 +67,13 @@ export class ReloadState {
 		return text === this.#rejectedText;
 	}
 
-	/** Records that a new process has replied after the command. */
-	confirmed(): void {
-		this.#mayLoadLate = false;
-		this.#news.delete("loaded");
+	/** Records that a reload with this text has done all that it can. */
+	reloaded(text: string): void {
+		this.#reloadedText = text;
+	}
+
+	hasReloaded(text: string): boolean {
+		return text === this.#reloadedText;
 	}
 
 	/** Records that the command has succeeded, but no new process has replied. */
@@ -95,17 +85,6 @@ export class ReloadState {
 		return structure === this.#ignoredStructure;
 	}
 
-	get hasNews(): boolean {
-		return this.#news.size > 0;
-	}
-
-	/** Returns each finding once. */
-	takeNews(): readonly ("recovered" | "loaded")[] {
-		const news = (["recovered", "loaded"] as const).filter((each) => this.#news.has(each));
-		this.#news.clear();
-		return news;
-	}
-
 	/** The trouble that has outlasted the grace period. While a reload is due, only a dead HAProxy counts. */
 	get trouble(): Trouble | undefined {
 		const lasts = this.#clock.monotonicMs() - (this.#trouble?.sinceMs ?? 0) >= graceMs;
@@ -114,61 +93,18 @@ export class ReloadState {
 
 	/** Records the result of an attempt to update HAProxy. */
 	observe(trouble: Trouble | undefined): void {
-		const nowMs = this.#clock.monotonicMs();
-		this.#trouble = trouble && { ...trouble, sinceMs: this.#trouble?.sinceMs ?? nowMs };
-		if (trouble !== undefined || this.#repair === undefined) return;
-
-		this.#repair.isLoaded = false;
-		if (nowMs - this.#repair.atMs > 2 * repairPause.maxMs) this.#repair = undefined;
-
-		if (this.#isRepairing) this.#news.add("recovered");
-		this.#isRepairing = false;
+		this.#trouble = trouble && { ...trouble, sinceMs: this.#trouble?.sinceMs ?? this.#clock.monotonicMs() };
+		if (trouble === undefined) this.#reloadedText = undefined;
 	}
 
-	/** Records that a new process replies. If the trouble remains, another reload of the same text cannot help. */
-	processReplaced(): void {
-		if (this.#repair !== undefined) this.#repair.isLoaded = true;
-		if (this.#mayLoadLate) this.#news.add("loaded");
-		this.#mayLoadLate = false;
-	}
-
-	/** Records that the template's command has loaded this text. */
-	applied(text: string): void {
+	/** Records that the file needs no reload any more. */
+	applied(): void {
 		this.#phase = "applied";
 		this.#trouble = undefined;
 		this.#hasEverApplied = true;
-		this.#commandText = text;
-		if (this.#repair?.text === text) this.#repair.atMs = this.#clock.monotonicMs();
 	}
 
 	get hasEverApplied(): boolean {
 		return this.#hasEverApplied;
-	}
-
-	get hasRepaired(): boolean {
-		return this.#repair !== undefined;
-	}
-
-	/** Returns whether HAProxy must be reloaded now. `text` is that of the file on the disk. */
-	needsRepair(text: string): boolean {
-		const kind = this.trouble?.kind;
-		if (kind === undefined) return false;
-		if (kind === "unseen") return text !== this.#commandText;
-		if (text !== this.#repair?.text) return true;
-
-		const { count, atMs, isLoaded } = this.#repair;
-		const canHelp = kind === "down" || (!isLoaded && count < repairsMax);
-		return canHelp && this.#clock.monotonicMs() - atMs >= backoffMs(repairPause, count);
-	}
-
-	/** Records that the command is due for this text. Returns whether it repeats a repair that has not helped. */
-	beginRepair(text: string): boolean {
-		const count = text === this.#repair?.text ? this.#repair.count + 1 : 1;
-		const isRepeat = count > 1 && this.#isRepairing && text === this.#commandText;
-
-		this.#repair = { text, count, atMs: this.#clock.monotonicMs(), isLoaded: false };
-		this.#commandText = text;
-		this.#isRepairing = true;
-		return isRepeat;
 	}
 }

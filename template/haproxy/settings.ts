@@ -1,9 +1,20 @@
 import type { Client } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
+import type { PromptConnection, SocketAddress } from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import type { LoadedMark } from "./loaded-mark.ts";
 import type { AppliedChange } from "./published-backend.ts";
 
+/** How a driver reaches HAProxy and the disk. */
+export interface DriverAccess {
+	connect(address: SocketAddress, timeoutMs: number): Pick<PromptConnection, "ask" | "close">;
+	/** Returns undefined if the path is no regular file that can be read. */
+	readFile(path: string): string | undefined;
+	openMark(file: string): Pick<LoadedMark, "read" | "set">;
+}
+
 export interface DriverDependencies {
+	readonly access: DriverAccess;
 	readonly client: Client;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -20,7 +31,7 @@ export interface DriverDependencies {
 	readonly findBlockedPort: (reload: PlannedReload) => Promise<string | undefined>;
 	/** Called when the templates must be executed again, although their data has not changed. */
 	readonly onRenderDue: () => void;
-	/** Called when `maintain` has work to do. */
+	/** Called when `maintain` has work to do, or `observe` has news. */
 	readonly onMaintenanceDue: () => void;
 }
 

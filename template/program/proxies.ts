@@ -1,7 +1,7 @@
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { passAllVariables } from "../../lib/process/environment.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { type AppliedChange, Haproxy } from "../haproxy/index.ts";
+import { type AppliedChange, createNodeAccess, Haproxy } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { Runner } from "../runner/index.ts";
 import type { BalancerDependencies, BalancerPlugin, SessionBalancer } from "./balancer-plugin.ts";
@@ -14,6 +14,7 @@ export function createHaproxyDriver(
 	runner: () => Runner | undefined,
 ): Haproxy {
 	return new Haproxy(config.haproxy, {
+		access: createNodeAccess(nodeClock, log),
 		client: withHiddenReadCheck(client),
 		clock: nodeClock,
 		random: nodeRandom,

@@ -22,6 +22,8 @@ export interface SessionOptions {
 	readonly plugin: BalancerPlugin;
 	/** The paths from `-config`. */
 	readonly configPaths?: readonly string[];
+	/** The templates' commands that have succeeded. The sessions of one process share it. */
+	readonly succeededCommands?: Set<string>;
 	/** Receives the output of `-dry`. By default, it goes to standard output. */
 	readonly print?: (text: string) => void;
 	/** Called with every value that arrives. */

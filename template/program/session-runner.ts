@@ -1,5 +1,5 @@
 import { nodeClock, notifySystemdReady } from "../../lib/node/index.ts";
-import { createExecMark } from "../process/exec-mark.ts";
+import { createExecMark } from "../process/attempt-marks.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import { createNginxWatch } from "../report/nginx-watch.ts";
 import { createWatchHealth } from "../report/watch-health.ts";

@@ -2,10 +2,17 @@ import { chmodSync, closeSync, openSync, rmSync, statSync, utimesSync, writeFile
 import { rm } from "node:fs/promises";
 import { basename } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { WrittenFiles } from "../../lib/apply/foreign-files.ts";
+import { silentLogger } from "../../lib/log/index.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
 import type { TemplateConfig } from "../config/index.ts";
-import { type FileCache, publishFiles } from "./publish.ts";
+import { publishFiles as publish, restoreFiles } from "./publish.ts";
 import type { PreparedFile } from "./write-file.ts";
+
+const createCache = () => new WrittenFiles((text: string) => Buffer.from(text), silentLogger);
+type Arguments = Parameters<typeof publish>;
+const publishFiles = (files: Arguments[0], check: Arguments[1], cache = createCache(), before?: Arguments[3]) =>
+	publish(files, check, cache, before);
 
 it.each([
 	["fails its check", () => Promise.reject(new Error("rejected")), "rejected"],
@@ -45,7 +52,7 @@ it("checks and backs up all changing files before it replaces any, and then sync
 				file[step] = () => run().then(() => void steps.push(`${step} ${name}`));
 			}
 		},
-		new Map(),
+		createCache(),
 		async (changing) => void steps.push(`announce ${changing.map(({ destination }) => basename(destination))}`),
 	);
 
@@ -61,7 +68,7 @@ it("lets no other work run between the renames of a group", async () => {
 	const files = dir.list().map((name) => fileAt(dir.path(name)));
 	let seenByOtherWork: Promise<string[]> | undefined;
 
-	await publishFiles(files, accept, new Map(), async () => {
+	await publishFiles(files, accept, createCache(), async () => {
 		seenByOtherWork = new Promise((resolve) => setImmediate(() => resolve(["a", "b", "c"].map(dir.read))));
 	});
 	expect(await seenByOtherWork).toEqual(["new", "new", "new"]);
@@ -69,7 +76,9 @@ it("lets no other work run between the renames of a group", async () => {
 
 it("no file changes if the step before the replacement fails", async () => {
 	const dir = scratchDir({ a: "old" });
-	const publishing = publishFiles([fileAt(dir.path("a"))], accept, new Map(), () => Promise.reject(new Error("full")));
+	const publishing = publishFiles([fileAt(dir.path("a"))], accept, createCache(), () =>
+		Promise.reject(new Error("full")),
+	);
 
 	await expect(publishing).rejects.toThrow("full");
 	expect(dir.list().map(dir.read)).toEqual(["old"]);
@@ -95,31 +104,35 @@ it("starts no more files after one has failed", async () => {
 
 it("a rollback restores the text and mode of old files, and removes new ones", async () => {
 	const dir = scratchDir({ a: "old" });
-	const cache: FileCache = new Map();
+	const cache = createCache();
 	chmodSync(dir.path("a"), 0o600);
 	const files = ["a", "added"].map((name) => fileAt(dir.path(name), "new", { mode: 0o644 }));
 
 	const publication = await publishFiles(files, accept, cache);
 	expect(dir.list().map(dir.read)).toEqual(["new", "new"]);
 
-	await publication.rollBack();
-	expect([dir.list().map(dir.read), dir.isPrivate("a"), cache.size]).toEqual([["old"], true, 0]);
+	await restoreFiles(publication.changed, cache);
+	expect([dir.list().map(dir.read), dir.isPrivate("a"), await cache.look(dir.path("added"))]).toEqual([
+		["old"],
+		true,
+		undefined,
+	]);
 });
 
 it("a file that it has written before keeps its mode, and can be rolled back", async () => {
 	const dir = scratchDir({ a: "first" });
-	const cache: FileCache = new Map();
+	const cache = createCache();
 	chmodSync(dir.path("a"), 0o640);
-	const publish = (text: string) => publishFiles([fileAt(dir.path("a"), text)], accept, cache);
+	const write = (text: string) => publishFiles([fileAt(dir.path("a"), text)], accept, cache);
 
-	expect((await publish("first")).changed).toEqual([]);
-	expect(cache.get(dir.path("a"))?.text).toBe("first");
-	await publish("second");
-	expect((await publish("second")).changed).toEqual([]);
+	expect((await write("first")).changed).toEqual([]);
+	expect((await cache.look(dir.path("a")))?.content).toBe("first");
+	await write("second");
+	expect((await write("second")).changed).toEqual([]);
 
-	const third = await publish("third");
+	const third = await write("third");
 	expect([dir.read("a"), statSync(dir.path("a")).mode & 0o7777]).toEqual(["third", 0o640]);
-	await third.rollBack();
+	await restoreFiles(third.changed, cache);
 	expect(dir.read("a")).toBe("second");
 });
 
@@ -135,20 +148,35 @@ it.each([
 	],
 ])("writes the same text again after the file was %s", async (_, disturb) => {
 	const dir = scratchDir({ unchanged: "new" });
-	const cache: FileCache = new Map();
+	const cache = createCache();
 	const files = ["unchanged", "written"].map((name) => fileAt(dir.path(name)));
 	await publishFiles(files, accept, cache);
 
 	for (const { settings } of files) disturb(settings.destination);
+	const { changed, hasReplacedForeign } = await publishFiles(files, accept, cache);
+	expect([dir.read("unchanged"), dir.read("written"), hasReplacedForeign]).toEqual(["new", "new", true]);
+
+	// A rollback must not bring the foreign text back.
+	await restoreFiles(changed, cache);
+	expect([dir.read("unchanged"), dir.read("written")]).toEqual(["new", "new"]);
+});
+
+it("keeps no foreign text with -compat", async () => {
+	const dir = scratchDir();
+	const cache = createCache();
+	const files = [fileAt(dir.path("a"), "new", { compat: true })];
 	await publishFiles(files, accept, cache);
-	expect(dir.list().map(dir.read)).toEqual(["new", "new"]);
+
+	dir.write("a", "by hand");
+	await publishFiles(files, accept, cache);
+	expect([dir.list(), dir.read("a")]).toEqual([["a"], "new"]);
 });
 
 it("does not send the same text to a stream twice, although others write to it", async () => {
 	const dir = scratchDir();
 	const descriptor = openSync(dir.path("output"), "a");
 	onTestFinished(() => closeSync(descriptor));
-	const cache: FileCache = new Map();
+	const cache = createCache();
 
 	for (const text of ["a", "a", "b"]) {
 		await publishFiles([fileAt(`/dev/fd/${descriptor}`, text)], accept, cache);
@@ -159,20 +187,20 @@ it("does not send the same text to a stream twice, although others write to it",
 
 it("takes a file's text from the cache as long as its metadata is unchanged", async () => {
 	const dir = scratchDir({ a: "new" });
-	const cache: FileCache = new Map();
+	const cache = createCache();
 	await publishFiles([fileAt(dir.path("a"))], accept, cache);
-	for (const [path, entry] of cache) cache.set(path, { ...entry, text: "cached" });
+	await cache.record(dir.path("a"), "cached");
 
 	expect((await publishFiles([fileAt(dir.path("a"), "cached")], accept, cache)).changed).toEqual([]);
 });
 
 it("succeeds, and caches nothing, if another program takes the new file away immediately", async () => {
 	const path = scratchDir().path("a");
-	const cache: FileCache = new Map();
+	const cache = createCache();
 	const takeAway = async (file: PreparedFile) => {
 		file.settle = () => rm(path);
 	};
 
 	const { changed } = await publishFiles([fileAt(path)], takeAway, cache);
-	expect([changed.length, cache.size]).toEqual([1, 0]);
+	expect([changed.length, await cache.look(path)]).toEqual([1, undefined]);
 });

@@ -1,8 +1,8 @@
-import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import type { WrittenFiles } from "../../lib/apply/foreign-files.ts";
 import type { TemplateConfig } from "../config/index.ts";
-import { bytesOfText } from "../gotmpl/index.ts";
-import { type ExistingFile, type PreparedFile, prepareFile, type WriteSettings } from "./write-file.ts";
+import { bytesOfText, bytesToText } from "../gotmpl/index.ts";
+import { type PreparedFile, prepareFile, type WriteSettings } from "./write-file.ts";
 
 /** A rendered text and the settings of its destination file. */
 export interface PublishedFile {
@@ -16,15 +16,9 @@ export interface PublishedFile {
 export interface Publication {
 	/** The files whose content or owner has changed. */
 	readonly changed: readonly PreparedFile[];
-	/** Restores all previous files, and removes files that did not exist before. Error: `DESTINATION_UNWRITABLE`. */
-	rollBack(): Promise<void>;
+	/** Whether any of them had been changed or deleted by somebody else. */
+	readonly hasReplacedForeign: boolean;
 }
-
-/**
- * The files that this program has written, by destination. `stamp` is derived from a file's metadata, so it shows
- * whether the file is unchanged without reading it.
- */
-export type FileCache = Map<string, { readonly text: string; readonly stamp: string; readonly isStream: boolean }>;
 
 /**
  * The number of files that are compared and written concurrently. Concurrency helps because most of the time is spent
@@ -51,25 +45,33 @@ const renamesPerBatch = 256;
 export async function publishFiles(
 	files: readonly PublishedFile[],
 	check: (file: PreparedFile, published: PublishedFile) => Promise<void>,
-	cache: FileCache = new Map(),
+	written: WrittenFiles<string>,
 	beforeReplace?: (changing: readonly PreparedFile[]) => Promise<void>,
 ): Promise<Publication> {
 	// The prepared files, at the same positions as in `files`. Unchanged files leave gaps.
 	const preparedByPosition: ({ readonly file: PreparedFile; readonly published: PublishedFile } | undefined)[] = [];
 	const replaced: PreparedFile[] = [];
+	const foreign: string[] = [];
 
 	try {
 		await inParallel([...files.entries()], async ([position, published]) => {
-			const cached = await cachedIfUnchanged(published, cache);
-			if (cached?.text === published.text) return;
+			const { settings, text } = published;
+			// With `-compat`, a foreign file is just the previous content.
+			const found = await written.look(settings.destination);
+			const ours = found?.isForeign && settings.compat ? undefined : found;
+			if (ours?.content === text && !ours.isForeign) return;
+			if (ours?.isForeign) foreign.push(settings.destination);
 
-			const file = await prepareFile(published.settings, bytesOfText(published.text), cached?.file);
+			// A rollback and a backup get our previous text, and not the foreign one.
+			const existing = ours && { ...ours.attributes, content: () => bytesOfText(ours.content) };
+			const file = await prepareFile(settings, bytesOfText(text), existing);
 			if (file !== undefined) preparedByPosition[position] = { file, published };
-			else await addToCache(published, cache);
+			else await written.record(settings.destination, text);
 		});
 
 		const prepared = withoutGaps(preparedByPosition);
 		for (const { file, published } of prepared) await check(file, published);
+		for (const path of foreign) await written.keepForeign(path);
 		for (const { file } of prepared) await file.backUp();
 		await beforeReplace?.(prepared.map(({ file }) => file));
 
@@ -90,54 +92,30 @@ export async function publishFiles(
 	}
 
 	await inParallel(withoutGaps(preparedByPosition), ({ file, published }) =>
-		addToCache(published, cache, file.isStream),
+		written.record(file.destination, published.text, { isStream: file.isStream }),
 	);
-	return {
-		changed: replaced,
-		async rollBack() {
-			for (const file of [...replaced].reverse()) {
-				cache.delete(file.destination);
-				await file.restore();
-			}
-		},
-	};
+	return { changed: replaced, hasReplacedForeign: foreign.length > 0 };
+}
+
+/** Gives files their previous content, and removes those that did not exist. Error: `DESTINATION_UNWRITABLE`. */
+export async function restoreFiles(files: readonly PreparedFile[], written: WrittenFiles<string>) {
+	let hasReplacedForeign = false;
+	for (const file of [...files].reverse()) {
+		const { destination, previous } = file;
+		if ((await written.look(destination))?.isForeign) {
+			hasReplacedForeign = true;
+			await written.keepForeign(destination);
+		}
+
+		await file.restore();
+		if (previous === undefined) written.forget(destination);
+		else await written.record(destination, bytesToText(previous));
+	}
+	return { hasReplacedForeign };
 }
 
 function withoutGaps<T>(preparedByPosition: readonly (T | undefined)[]): readonly T[] {
 	return preparedByPosition.filter((item) => item !== undefined);
-}
-
-/**
- * Returns the destination's text and attributes if the file is unchanged since this program wrote it, and undefined
- * otherwise.
- */
-async function cachedIfUnchanged({ settings }: PublishedFile, cache: FileCache) {
-	const entry = cache.get(settings.destination);
-	if (entry === undefined) return undefined;
-
-	const current = await readStamp(settings.destination);
-	// The stamp is ignored for a device or pipe, because its metadata does not reflect what was written to it.
-	if (current === undefined || (entry.stamp !== current.stamp && !entry.isStream)) return undefined;
-
-	const { text } = entry;
-	const file: ExistingFile = { ...current.file, content: () => bytesOfText(text) };
-	return { text, file };
-}
-
-async function addToCache({ settings, text }: PublishedFile, cache: FileCache, isStream = false): Promise<void> {
-	const current = await readStamp(settings.destination);
-	if (current !== undefined) cache.set(settings.destination, { text, stamp: current.stamp, isStream });
-}
-
-/** Returns the file's attributes, and a stamp that changes whenever the file does. */
-async function readStamp(path: string) {
-	const info = await stat(path, { bigint: true }).catch(() => undefined);
-	return (
-		info && {
-			stamp: `${info.ino} ${info.size} ${info.mtimeNs} ${info.ctimeNs} ${info.uid} ${info.gid}`,
-			file: { mode: Number(info.mode) & 0o7777, uid: Number(info.uid), gid: Number(info.gid) },
-		}
-	);
 }
 
 /**

@@ -28,8 +28,8 @@ function setUp() {
 	const render = async () => {
 		clock.advance(2);
 		await measured.template.execute(() => undefined, pacer);
-		await measured.write("");
-		await measured.runCommand();
+		await measured.write("", { keepsPlaced: true });
+		await measured.runCommand({ kind: "change" });
 	};
 
 	return { clock, times, written, render };

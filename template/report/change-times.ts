@@ -80,8 +80,8 @@ export class ChangeTimes {
 					return rendering;
 				},
 			},
-			write: async (text) => {
-				const result = await template.write(text);
+			write: async (...args) => {
+				const result = await template.write(...args);
 
 				commandRecorders = [];
 				for (const { id } of used) {
@@ -102,8 +102,8 @@ export class ChangeTimes {
 
 				return result;
 			},
-			runCommand: async () => {
-				await template.runCommand();
+			runCommand: async (purpose) => {
+				await template.runCommand(purpose);
 				for (const recordStep of commandRecorders) recordStep("command");
 				commandRecorders = [];
 			},

@@ -3,15 +3,13 @@
  * because the clock and the source of randomness are passed in.
  */
 
+export { mostUrgent } from "./command-context.ts";
 export { createPacer } from "./pacer.ts";
 export { createRunner } from "./runner.ts";
 export type { Lookup, Pacer, Rendering, Template } from "./template.ts";
 export type {
-	CommandProgress,
+	AttemptMark,
 	ExecMark,
-	Finding,
-	Progress,
-	Repair,
 	Runner,
 	RunnerEnd,
 	RunnerTemplate,

@@ -1,16 +1,22 @@
 import { describe, expect, it } from "vitest";
+import type { Observation, Purpose } from "../../lib/apply/steps.ts";
 import { FakeClock, settle } from "../../lib/env/testing/index.ts";
 import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { createRunner } from "./runner.ts";
 import type { Lookup } from "./template.ts";
-import type { Finding, RunnerEnd, RunnerSettings, RunnerTemplate } from "./types.ts";
+import type { RunnerEnd, RunnerSettings, RunnerTemplate } from "./types.ts";
 
 const instances = "health.service(api|passing)";
 
 function dependency(id: string): Dependency {
 	return { id, fetch: () => Promise.reject(new Error("the tests bring the data")) };
 }
+
+const restoreWith = (action: () => unknown) => async () => {
+	action();
+	return {};
+};
 
 /** Creates a runner whose templates are functions of keys; the test decides when data arrives. */
 function world(options: Partial<RunnerSettings> = {}) {
@@ -315,7 +321,7 @@ describe("commands", () => {
 		};
 		const { runner } = start([
 			template("s", () => "1", { commandKey: "a", runCommand }),
-			template("t", () => "2", { commandKey: "b", runCommand, rollBack: async () => {} }),
+			template("t", () => "2", { commandKey: "b", runCommand, restore: async () => ({}) }),
 		]);
 		await settle();
 		expect(runner.report().map(({ counts: { failed, rolledBack } }) => [failed, rolledBack])).toEqual([
@@ -600,14 +606,22 @@ describe("retries of commands", () => {
 		});
 	});
 
+	const failsUnlessRolledBack = async ({ kind }: Purpose) => {
+		if (kind !== "rollback") throw failure;
+	};
+
 	it("after a timeout, only the command with the restored file follows", async () => {
 		const { clock, log, template, start } = world();
 		const timeout = new DiscoError("COMMAND_TIMEOUT", "slow");
-		const rollBack = async () => void log.push("rollback");
-		start([template("t", () => "new", { commandKey: "c", runCommand: () => Promise.reject(timeout), rollBack })]);
+		const restore = restoreWith(() => log.push("rollback"));
+		start([template("t", () => "new", { commandKey: "c", runCommand: () => Promise.reject(timeout), restore })]);
 
 		await clock.advanceAsync(600_000);
-		expect(log.filter((line) => line === "error slow" || line === "rollback")).toEqual(["error slow", "rollback"]);
+		expect(log.filter((line) => line === "error slow" || line === "rollback")).toEqual([
+			"error slow",
+			"rollback",
+			"error slow",
+		]);
 	});
 
 	it("a hanging command holds back only the files that it reads", async () => {
@@ -666,8 +680,8 @@ describe("retries of commands", () => {
 
 	it("does not write a rolled-back text again when unrelated data changes", async () => {
 		const { clock, files, template, start } = world();
-		const rollBack = async () => void files.set("t", "old");
-		const actions = { commandKey: "c", runCommand: () => Promise.reject(failure), rollBack };
+		const restore = restoreWith(() => files.set("t", "old"));
+		const actions = { commandKey: "c", runCommand: failsUnlessRolledBack, restore };
 		const { runner, give } = start([template("t", (key) => key("a") && "new", actions)]);
 		await settle();
 		await give(["a", 1]);
@@ -680,9 +694,9 @@ describe("retries of commands", () => {
 
 	it("tries a file three times if the command works only with the previous one", async () => {
 		const { clock, files, template, start } = world();
-		const rollBack = async () => void files.set("t", "old");
+		const restore = restoreWith(() => files.set("t", "old"));
 		const { runner } = start([
-			template("t", () => "new", { commandKey: "c", runCommand: () => Promise.reject(failure), rollBack }),
+			template("t", () => "new", { commandKey: "c", runCommand: failsUnlessRolledBack, restore }),
 		]);
 		await settle();
 
@@ -720,10 +734,7 @@ describe("rollbacks", () => {
 					files.set(name, text);
 					return { changed: text !== previous, hasOnlyServers };
 				},
-				async rollBack() {
-					files.set(name, previous);
-					await step("command")();
-				},
+				restore: restoreWith(() => files.set(name, previous)),
 			});
 		});
 		const { runner, give } = start(templates);
@@ -777,6 +788,31 @@ describe("rollbacks", () => {
 		expect(await elapse(3_600)).toEqual(["old,old", "failed", 0]);
 	});
 
+	it("of one file do not hold back another one with the same command, which keeps changing", async () => {
+		const { template, start, clock, files } = world();
+		let loaded = "";
+		const runCommand = async () => {
+			if (files.get("s") === "bad") throw new DiscoError("COMMAND_FAILED", "bad");
+			loaded = [...files.values()].join();
+		};
+		const more = (name: string) => ({
+			commandKey: "c",
+			runCommand,
+			restore: restoreWith(() => files.set(name, "good")),
+		});
+		const { give, runner } = start(["s", "t"].map((name) => template(name, (key) => key(name), more(name))));
+		await settle();
+		await give(["s", "good"], ["t", "good"]);
+		await give(["s", "bad"]);
+
+		for (const text of ["1", "2", "3"]) {
+			await give(["t", text]);
+			expect(loaded).toBe(`good,${text}`);
+		}
+		await clock.advanceAsync(600_000);
+		expect([loaded, runner.report().map(({ state }) => state)]).toEqual(["good,3", ["failed", "rendered"]]);
+	});
+
 	it("are final if verify rejects more than servers, even if the program has not recovered yet", async () => {
 		const { elapse, loads } = await prepare((step) => step === "verify");
 		expect([await elapse(3_600), loads()]).toEqual([
@@ -809,16 +845,16 @@ describe("rollbacks", () => {
 });
 
 describe("repairs", () => {
-	const down = { runsCommand: true, runsExec: false, isRepeat: false, isDown: true };
-
 	/** Starts a template whose first change has succeeded. After that, the steps in `failures` fail. */
-	async function prepare(options: Partial<RunnerSettings> = {}, more: Partial<RunnerTemplate> = {}) {
+	async function prepare(options: Partial<RunnerSettings> = {}, more: Partial<RunnerTemplate> = {}, by = "command") {
 		const steps: string[] = [];
 		const failures = new Map<string, ErrorCode>();
-		const findings: Finding[] = [];
+		/** A successful run of the command turns what is seen into `afterRun`. */
+		const program = { seen: "unknown" as Observation, afterRun: "current" as Observation };
 		const attempt = (name: string) => {
 			steps.push(name);
 			const code = failures.get(name);
+			if (code === undefined && name === by) program.seen = program.afterRun;
 			return code && new DiscoError(code, name);
 		};
 		const step = (name: string) => async () => {
@@ -837,33 +873,34 @@ describe("repairs", () => {
 				commandKey: "reload",
 				runCommand: step("command"),
 				verify: step("verify"),
-				rollBack: step("rollback"),
-				maintain: async ({ command }) => (command === "failed" ? [] : findings.splice(0)),
+				restore: restoreWith(() => steps.push("rollback")),
+				observe: (asker) => (asker === by ? program.seen : "unknown"),
 				...more,
 			}),
 		]);
 		await started.give();
 		steps.length = 0;
 
-		/** Reports a finding, and returns the steps that have run in the following seconds. */
-		async function find(finding: Finding, seconds = 5) {
-			findings.push(finding);
+		/** Reports an observation, and returns the steps that have run in the following seconds. */
+		async function find(seen: Observation, seconds = 5) {
+			program.seen = seen;
 			started.runner.wake();
-			for (let second = 0; second < seconds; second++) await clock.advanceAsync(1_000);
+			await clock.advanceAsync(seconds * 1_000);
 			return steps.splice(0);
 		}
-		return { ...started, failures, find, state: () => started.runner.report()[0]?.state };
+		return { ...started, failures, program, find, state: () => started.runner.report()[0]?.state };
 	}
+
+	const failingVerify = { verify: () => Promise.reject(new Error("no response")), restore: undefined as never };
 
 	it("are verified, and roll nothing back", async () => {
 		const { find, failures, state } = await prepare();
-		expect(await find(down)).toEqual(["command", "verify"]);
+		expect(await find("down")).toEqual(["command", "verify"]);
 
 		failures.set("verify", "COMMAND_FAILED");
-		expect(await find(down)).toEqual(["command", "verify"]);
+		expect(await find("down")).toEqual(["command", "verify"]);
 		expect(state()).toBe("rendered");
-		expect(await find({ ...down, isRepeat: true })).toEqual(["command", "verify"]);
-		expect(await find({ ...down, isDown: false })).toEqual(["command", "verify"]);
+		expect(await find("differs")).toEqual(["command", "verify"]);
 	});
 
 	it("only log a failure of verify if there is nothing to roll back, also with errorFatal", async () => {
@@ -873,22 +910,20 @@ describe("repairs", () => {
 			{ errorFatal: true },
 		);
 		failures.set("verify", "COMMAND_FAILED");
-		await find(down);
+		await find("down");
 		expect([errors, end()]).toEqual([["verify"], undefined]);
 	});
 
 	it.each([
-		["succeeds", undefined],
-		["becomes unnecessary", "recovered"],
-	] as const)("keep a change in the status that fails verify, if a failed restart %s", async (_, finding) => {
-		const write = async () => ({ changed: true });
-		const verify = () => Promise.reject(new Error("no response"));
-		const { find, failures, state } = await prepare({}, { write, verify, rollBack: undefined as never });
+		["succeeds", "down"],
+		["becomes unnecessary", "current"],
+	] as const)("keep a change in the status that fails verify, if a failed restart %s", async (_, seen) => {
+		const { find, failures, state } = await prepare({}, failingVerify);
 		failures.set("command", "COMMAND_FAILED");
-		await find(down);
+		await find("down");
 
 		failures.clear();
-		await find(finding ?? { ...down, isRepeat: true }, 70);
+		await find(seen, 70);
 		expect(state()).toBe("failed");
 	});
 
@@ -897,97 +932,174 @@ describe("repairs", () => {
 		const runCommand = async () => {
 			if (++runs <= 2) throw new DiscoError("COMMAND_TIMEOUT", "too slow");
 		};
-		const write = async () => ({ changed: true });
-		const verify = () => Promise.reject(new Error("no response"));
-		const { find, state } = await prepare({}, { write, runCommand, verify, rollBack: undefined as never });
-		await find("recovered", 70);
-		await find(down);
+		const { find, state } = await prepare({}, { ...failingVerify, runCommand });
+		await find("current", 70);
+		await find("down", 0.5);
 		expect([runs, state()]).toEqual([3, "failed"]);
 	});
 
 	it("do not hide that the last change still fails verify", async () => {
-		const write = async () => ({ changed: true });
-		const verify = () => Promise.reject(new Error("no response"));
-		const { find, state } = await prepare({}, { write, verify, rollBack: undefined as never });
-		expect(await find(down)).toEqual(["command"]);
+		const { find, state } = await prepare({}, failingVerify);
+		expect(await find("down")).toEqual(["command"]);
 		expect(state()).toBe("failed");
 	});
 
 	it.each([
-		[true, true],
-		[false, false],
-	])("with isDown %s, are retried after ten minutes: %s", async (isDown, isRetried) => {
+		["down", true],
+		["differs", false],
+	] as const)("of a program that is %s are retried after ten minutes: %s", async (seen, isRetried) => {
 		const { find, failures, state } = await prepare();
 		failures.set("command", "COMMAND_FAILED");
-		expect((await find({ ...down, isDown }, 700)).length).toBeGreaterThan(10);
-		expect((await find({ ...down, isDown, isRepeat: true }, 70)).length > 0).toBe(isRetried);
+		expect((await find(seen, 700)).length).toBeGreaterThan(10);
+		expect((await find(seen, 70)).length > 0).toBe(isRetried);
 
-		expect(await find("recovered", 70)).toEqual([]);
+		expect(await find("current", 70)).toEqual([]);
 		expect(state()).toBe("rendered");
 	});
 
-	describe.each([
-		["command", down],
-		["exec", { ...down, runsCommand: false, runsExec: true }],
-	])("by %s", (name, repair) => {
+	describe.each(["command", "exec"])("by %s", (name) => {
 		it.each([
-			["COMMAND_TIMEOUT", true, false, 2],
-			["COMMAND_TIMEOUT", true, true, 7],
-			["COMMAND_FAILED", false, true, 1],
-			[undefined, false, true, 1],
-		] as const)("after %s with retries %s and isDown %s, run %i times", async (code, retriesCommands, isDown, runs) => {
-			const first = { ...repair, isDown };
-			const { find, failures } = await prepare({ retriesCommands });
-			if (code) failures.set(name, code);
+			["COMMAND_TIMEOUT", true, "differs", 2],
+			["COMMAND_TIMEOUT", true, "down", 7],
+			["COMMAND_FAILED", false, "down", 1],
+			[undefined, false, "down", 1],
+		] as const)(
+			"after %s with retries %s and a program that is %s, run %i times",
+			async (code, retries, seen, runs) => {
+				const { find, failures, program } = await prepare({ retriesCommands: retries }, {}, name);
+				program.afterRun = seen;
+				if (code) failures.set(name, code);
 
-			for (let outage = 0; outage < 2; outage++) {
-				const steps = [...(await find(first)), ...(await find({ ...first, isRepeat: true }, 70))];
-				expect(steps.filter((step) => step === name)).toHaveLength(runs);
-				await find("recovered");
-			}
-		});
+				for (let outage = 0; outage < 2; outage++) {
+					expect((await find(seen, 75)).filter((step) => step === name)).toHaveLength(runs);
+					await find("current");
+				}
+			},
+		);
 
 		it("restart a program that dies after their attempts are used up", async () => {
-			const { find, failures } = await prepare();
+			const { find, failures } = await prepare({}, {}, name);
 			failures.set(name, "COMMAND_TIMEOUT");
-			await find({ ...repair, isDown: false });
-			expect(await find({ ...repair, isRepeat: true })).toContain(name);
+			await find("differs");
+			expect(await find("down")).toContain(name);
 		});
 
 		it.each([
 			[{}, { errorFatal: true }],
 			[{ commandFatal: true }, {}],
 		])("end the runner with %j %j, unless the program is down", async (options, more) => {
-			const { find, failures, end } = await prepare(options, more);
+			const { find, failures, end } = await prepare(options, more, name);
 			failures.set(name, "COMMAND_FAILED");
-			await find(repair);
+			await find("down");
 			expect(end()).toBeUndefined();
 
-			await find({ ...repair, isDown: false });
+			await find("differs");
 			expect(end()).toMatchObject({ kind: "failed", error: { message: name } });
 		});
 
 		it("run while the template fails", async () => {
-			const { find } = await prepare({}, { write: () => Promise.reject(new Error("no space")) });
-			expect(await find(repair)).toContain(name);
+			const { find } = await prepare({}, { write: () => Promise.reject(new Error("no space")) }, name);
+			expect(await find("down")).toContain(name);
 		});
 	});
 
 	it("are completed by a single run, which fails with them", async () => {
-		const findings = [{ ...down, isDown: false }];
-		const { template, start, log } = world({ once: true });
+		let seen: Observation = "unknown";
+		const settle = async () => {
+			seen = "differs";
+		};
+		const { template, start, log } = world({ once: true, settle });
 		const { give, end } = start([
 			template("t", () => "text", {
 				commandKey: "reload",
 				write: async () => ({ changed: true, silent: true }),
 				verify: () => Promise.reject(new Error("no response")),
-				maintain: async () => findings.splice(0),
+				observe: (step) => (step === "command" ? seen : "unknown"),
 			}),
 		]);
 
 		await give();
 		expect(log).toEqual(["run t", "error no response", "unchanged"]);
 		expect(end()).toMatchObject({ kind: "failed" });
+	});
+});
+
+describe("the run at the start", () => {
+	it("happens once, when all unchanged files of the command are rendered", async () => {
+		const { template, start, log, files, clock } = world();
+		files.set("s", "1").set("t", "2");
+		const more = { commandKey: "c", runsAtStart: true };
+		const { runner, give } = start([template("s", () => "1", more), template("t", (key) => key("a"), more)]);
+		await give();
+		expect([log, runner.report().map(({ state }) => state)]).toEqual([[], ["waiting", "waiting"]]);
+
+		await give(["a", "2"]);
+		await clock.advanceAsync(600_000);
+		expect(log.filter((line) => line.startsWith("run"))).toEqual(["run s"]);
+		expect(runner.report()).toMatchObject([{ state: "rendered" }, { state: "rendered" }]);
+	});
+
+	it("is retried after a failure, and rolls nothing back", async () => {
+		const { template, start, files, clock } = world();
+		files.set("t", "1");
+		let runs = 0;
+		const runCommand = async () => {
+			if (++runs < 5) throw new DiscoError("COMMAND_FAILED", "not yet");
+		};
+		const restore = restoreWith(() => files.delete("t"));
+		const { runner, give } = start([
+			template("t", () => "1", { commandKey: "c", runsAtStart: true, runCommand, restore }),
+		]);
+		await give();
+		expect(runner.report()).toMatchObject([{ state: "failed" }]);
+
+		await clock.advanceAsync(600_000);
+		expect([runs, files.get("t"), runner.report()[0]?.state]).toEqual([5, "1", "rendered"]);
+	});
+});
+
+describe("a file that somebody else has changed", () => {
+	async function prepare(mayRewrite = true) {
+		const all = world();
+		const compare = async () => ({ foreign: all.files.get("t") === "1" ? [] : ["t"], mayRewrite });
+		const started = all.start([all.template("t", (key) => key("a"), { commandKey: "c", compare })]);
+		await settle();
+		await started.give(["a", "1"]);
+		all.log.length = 0;
+		return { ...all, ...started };
+	}
+
+	it("is written and loaded again within a minute, and an untouched one causes no pass", async () => {
+		const { clock, files, log } = await prepare();
+		await clock.advanceAsync(600_000);
+		expect(log).toEqual([]);
+
+		files.set("t", "foreign");
+		await clock.advanceAsync(60_000);
+		expect(log).toEqual(["write t", "run t", "rendered"]);
+	});
+
+	it("stays while its data cannot be read", async () => {
+		const { clock, files, runner } = await prepare();
+		runner.readFinished("a", false);
+		files.set("t", "foreign");
+		await clock.advanceAsync(600_000);
+		expect(files.get("t")).toBe("foreign");
+
+		runner.readFinished("a", true);
+		await clock.advanceAsync(60_000);
+		expect(files.get("t")).toBe("1");
+	});
+
+	it("is a failure for as long as it is left to the other program", async () => {
+		const { clock, files, runner, log } = await prepare(/* mayRewrite */ false);
+		files.set("t", "foreign");
+		await clock.advanceAsync(600_000);
+		expect([runner.report()[0]?.state, log.filter((line) => line.startsWith("error")).length]).toEqual(["failed", 1]);
+
+		files.set("t", "1");
+		await clock.advanceAsync(60_000);
+		expect(runner.report()[0]?.state).toBe("rendered");
 	});
 });
 
@@ -1005,8 +1117,8 @@ describe("steps that have had no effect", () => {
 		const { clock, template, start, files } = world();
 		const plain = template("t", (key) => key("a"));
 		let isFailing = !wasWritten;
-		const write: RunnerTemplate["write"] = (text) =>
-			isFailing ? Promise.reject(failure(code, cause)) : plain.write(text);
+		const write: RunnerTemplate["write"] = (...args) =>
+			isFailing ? Promise.reject(failure(code, cause)) : plain.write(...args);
 		const { give, runner, end } = start([{ ...plain, write }]);
 		await give(["a", "1"]);
 
@@ -1035,8 +1147,8 @@ describe("steps that have had no effect", () => {
 			if (isFailing) throw failure("COMMAND_UNKNOWN", "EAGAIN");
 			runs++;
 		};
-		const rollBack = async () => void log.push("rollback");
-		const { give, runner } = start([template("t", (key) => key("a"), { commandKey: "c", rollBack, [step]: action })]);
+		const restore = restoreWith(() => log.push("rollback"));
+		const { give, runner } = start([template("t", (key) => key("a"), { commandKey: "c", restore, [step]: action })]);
 		await give(["a", "1"]);
 		await clock.advanceAsync(hourMs);
 		expect(runner.report()[0]?.state).not.toBe("rendered");

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import type { Observation, Purpose } from "../../lib/apply/steps.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ExecConfig, TemplateConfig } from "../config/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
@@ -12,7 +13,7 @@ import {
 } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { BundledFile } from "../render/bundle.ts";
-import type { Finding, Progress } from "../runner/index.ts";
+import { mostUrgent } from "../runner/index.ts";
 
 /** A new HAProxy has a third of the command's timeout to reply, but at least this long. */
 const loadTimeoutMsMin = 10_000;
@@ -33,11 +34,6 @@ interface UnitSteps {
 	/** Whether a file that fails `verify` is rolled back. */
 	readonly verifies: boolean;
 	readonly rewrite: (file: BundledFile) => Promise<void>;
-}
-
-interface RollbackSteps {
-	readonly restore: () => Promise<void>;
-	readonly reload: () => Promise<void>;
 }
 
 /** Connects the steps of a unit to the drivers of its files with `haproxyServers`. It ignores all other files. */
@@ -101,8 +97,8 @@ export class HaproxyFiles {
 	}
 
 	/** Called before the unit's command. Error: `HAPROXY_NOT_LOADED`. */
-	async checkPorts(): Promise<void> {
-		for (const driver of this.#active) await driver.checkPorts();
+	async beforeCommand({ kind }: Purpose): Promise<void> {
+		if (kind !== "rollback") for (const driver of this.#active) await driver.beforeReload();
 	}
 
 	/** Waits until HAProxy has loaded the files after the unit's command. Error: `HAPROXY_NOT_LOADED`. */
@@ -114,19 +110,18 @@ export class HaproxyFiles {
 		for (const driver of this.#active) if (!driver.isReloadedByExec) driver.applied();
 	}
 
-	/** Runs the steps of a rollback. */
-	async rollBack({ restore, reload }: RollbackSteps): Promise<void> {
+	/** Restores the previous files, and gives them the current servers. */
+	async rollBack<Result>(restore: () => Promise<Result>): Promise<Result> {
 		for (const driver of this.#active) await driver.beforeRollback();
-		await restore();
+		const result = await restore();
 		this.#routeStructures.clear();
+		await this.refreshServers();
+		return result;
+	}
 
-		try {
-			await this.refreshServers();
-			await reload();
-		} finally {
-			// If this reload fails too, the driver notices the difference and repairs it.
-			for (const driver of this.#active) driver.applied();
-		}
+	/** Called after the command of a rollback. If that has failed too, the driver notices the difference. */
+	rolledBack(): void {
+		for (const driver of this.#active) driver.applied();
 	}
 
 	/** Called when the files have an earlier text again, whose instances may have left since. */
@@ -135,25 +130,34 @@ export class HaproxyFiles {
 	}
 
 	/** Implements `RunnerTemplate.maintain`. */
-	async maintain(progress: Progress): Promise<Finding[]> {
-		const findings: Finding[] = [];
-		for (const driver of this.#drivers) {
-			const awaitsExec = driver.isReloadedByExec && progress.command === "succeeded";
-			for (const found of await driver.maintain(awaitsExec ? progress.exec : progress.command, progress.isStuck)) {
-				if (typeof found === "string") findings.push(found);
-				else findings.push({ ...found, ...this.#chooseSteps(driver.isReloadedByExec, found.hasDied) });
-			}
-		}
-		return findings;
+	async maintain({ isStuck, isRendered }: Record<"isStuck" | "isRendered", boolean>): Promise<boolean> {
+		let hasWritten = false;
+		for (const driver of this.#drivers) if (await driver.maintain(isStuck, isRendered)) hasWritten = true;
+		return hasWritten;
 	}
 
-	#chooseSteps(isReloadedByExec: boolean, hasDied: boolean) {
-		const { program } = this.#settings;
-		// A program that outlives HAProxy's socket is another program, or an HAProxy that was asked to stop.
-		const leavesProgram = hasDied && program.started() && (this.#hasCommand || program.mayBeStopping());
+	get hasFailingFeed(): boolean {
+		return this.#drivers.some(({ hasFailingFeed }) => hasFailingFeed);
+	}
 
-		// `verify` runs before `-exec`, so it would only find that HAProxy is down.
-		return { runsCommand: this.#hasCommand || !hasDied, runsExec: isReloadedByExec && !leavesProgram };
+	/** Implements `RunnerTemplate.observe`. A command and `-exec` both run, because either may be the reload. */
+	observe(step: "command" | "exec", isRendered: boolean): Observation {
+		const { program } = this.#settings;
+		const observations = this.#active.map((driver) => {
+			const seen = driver.observe();
+			const isLastStep = driver.isReloadedByExec === (step === "exec");
+			// `verify` runs before `-exec`, so without a command it would only find that HAProxy is down.
+			const hasWork = step === "exec" ? isLastStep : this.#hasCommand || seen !== "down";
+			if (!hasWork) return "unknown";
+
+			// The file may be from an earlier boot, so an HAProxy that we have never seen waits for the first rendering.
+			if (seen === "unstarted") return isLastStep && isRendered ? "down" : "unknown";
+
+			// A program that outlives HAProxy's socket is another program, or an HAProxy that was asked to stop.
+			const leavesProgram = step === "exec" && program.started() && (this.#hasCommand || program.mayBeStopping());
+			return seen === "down" && leavesProgram ? "unknown" : seen;
+		});
+		return mostUrgent(observations);
 	}
 }
 

@@ -1,6 +1,7 @@
 import { chmodSync, rmSync, statSync } from "node:fs";
 import { expect, it } from "vitest";
-import { createLogger } from "../../lib/log/index.ts";
+import { WrittenFiles } from "../../lib/apply/foreign-files.ts";
+import { createLogger, silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
 import { loadConfigText, type TemplateConfig } from "../config/index.ts";
@@ -29,6 +30,7 @@ async function prepare(settings: string, { isSecret = false, dry = false } = {})
 		print,
 		warnsAboutReadableSecrets: true,
 		marksPending: true,
+		written: new WrittenFiles((text: string) => Buffer.from(text), silentLogger),
 		leftovers: createLeftovers(() => {}),
 		proxy: withoutHaproxy as UnitDependencies["proxy"],
 	};
@@ -39,7 +41,7 @@ async function prepare(settings: string, { isSecret = false, dry = false } = {})
 		dependencies as UnitDependencies,
 	);
 	await unit.template.execute(() => undefined, createPacer(nodeClock));
-	return { dir, unit, write: () => unit.write("hush"), output: () => lines.join("") };
+	return { dir, unit, write: () => unit.write("hush", { keepsPlaced: true }), output: () => lines.join("") };
 }
 
 it.each(['check = "false {{.Src}}"', "min_bytes = 5", 'min_matches { pattern = "server" count = 1 }'])(
@@ -104,6 +106,18 @@ it("backs up the old file, marks the change as pending, and rolls it back", asyn
 	expect([dir.read("out"), dir.read("out.bak")]).toEqual(["hush", "old"]);
 	expect(dir.list()).toContain(".out.pending");
 
-	await unit.rollBack?.({ runsCommand: false });
+	await unit.restore?.();
 	expect(dir.read("out")).toBe("old");
+});
+
+it.each([
+	[true, "hush"],
+	[false, "old"],
+])("after a second write that keeps the first (%s), a rollback restores %s", async (keepsPlaced, text) => {
+	const { dir, unit, write } = await prepare('command = "true" on_fail = "rollback"');
+
+	await write();
+	await unit.write("newer", { keepsPlaced });
+	await unit.restore?.();
+	expect(dir.read("out")).toBe(text);
 });

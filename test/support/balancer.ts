@@ -213,8 +213,9 @@ ${servers}
 `,
 		async start() {
 			running = background(program, ["-W", "-db", "-f", file]);
-			writeFileSync(pidFile, String(running.child.pid));
 			await eventually("haproxy answers", async () => (await ask("show info")).includes("Pid: "));
+			// A reload signal would end a master that has not installed its handler yet.
+			writeFileSync(pidFile, String(running.child.pid));
 		},
 		async kill() {
 			if (running === undefined) return;

@@ -463,7 +463,7 @@ test("servers that a block's socket refuses are reloaded, verified and rolled ba
 	await site.serves(["a", "b"]);
 });
 
-test("a file can move its socket, and an edit by hand lasts until the next change", async () => {
+test("a file can move its socket, and an edit by hand is followed until it is replaced and kept", async () => {
 	const site = await prepare(call("api"));
 	const tool = site.start();
 	await site.isReady(true);
@@ -477,7 +477,8 @@ test("a file can move its socket, and an edit by hand lasts until the next chang
 	await site.serves(["w"]);
 	await site.addInstance("b");
 	await site.serves(["a", "b"]);
-	expect(site.output()).not.toMatch(/WARN|ERR/);
+	expect(site.output().match(/WARN.*|ERR.*/g)).toEqual([expect.stringContaining("changed by somebody else")]);
+	expect(site.read(".haproxy.cfg.foreign")).toContain('from "web"');
 });
 
 test.each(["blue.api", "site=blue.api@dc1"])("%s selects a tag without a block", async (text) => {

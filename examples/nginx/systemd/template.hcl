@@ -8,9 +8,3 @@ template {
 	command     = "systemctl reload-or-restart disco-nginx"
 	on_fail     = "rollback"
 }
-
-# This starts a stopped nginx even if its file is up to date.
-exec {
-	command = "systemctl start disco-nginx"
-	mode    = "command"
-}

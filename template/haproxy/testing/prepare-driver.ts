@@ -8,6 +8,7 @@ import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
 import { scratchDir } from "../../../test/support/scratch.ts";
 import { defaultHaproxyConfig } from "../../config/index.ts";
 import { Driver } from "../driver.ts";
+import { createNodeAccess } from "../node-access.ts";
 import { sectionText } from "../section.ts";
 import { createModel } from "./runtime-model.ts";
 
@@ -53,6 +54,7 @@ export async function prepare() {
 			rewrite,
 		} as const;
 		const driver = new Driver(defaultHaproxyConfig(dir.path("cfg")), destination, new Map(), {
+			access: createNodeAccess(nodeClock, silentLogger),
 			client: agent.client,
 			clock: nodeClock,
 			random: nodeRandom,

@@ -2,14 +2,29 @@ import type { Clock } from "../../lib/env/index.ts";
 import { resolveDestination } from "../../lib/node/destination.ts";
 import { PendingMark } from "../../lib/node/pending-mark.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import type { ExecMark } from "../runner/index.ts";
+import type { AttemptMark, ExecMark } from "../runner/index.ts";
 
 /**
- * How long the recorded attempts of the `-exec` command count against its limit. They must expire, because the command
- * often starts a server and therefore has to run every time disco-template starts. The period is still long enough to
- * break a loop in which the command restarts disco-template.
+ * How long the recorded attempts of a command that runs at each start count against its limit. They must expire,
+ * because such a command often starts a server. The period is still long enough to break a loop in which the command
+ * restarts disco-template.
  */
 const attemptsExpiryMs = 600_000;
+
+/**
+ * Counts a command's attempts in a marker file. Changing its `settings` resets the count. With a `clock`, the count
+ * expires.
+ */
+export function attemptMark(mark: PendingMark, settings: readonly unknown[], clock: Clock | undefined): AttemptMark {
+	const isRecent = () => clock === undefined || clock.nowMs() - (mark.writtenAtMs() ?? 0) < attemptsExpiryMs;
+
+	return {
+		recordFor(texts) {
+			const record = mark.recordFor([JSON.stringify(settings), ...texts]);
+			return { path: mark.path, read: () => (isRecent() ? record.read() : 0), write: record.write };
+		},
+	};
+}
 
 /**
  * Returns the marker file that records the attempts of the `-exec` command across restarts. It is `.NAME.exec.pending`,
@@ -30,19 +45,10 @@ export function createExecMark(
 	if (file === undefined) return undefined;
 
 	const mark = new PendingMark(`${file.destination}.exec`, warn);
-	const isRecent = () => clock.nowMs() - (mark.writtenAtMs() ?? 0) < attemptsExpiryMs;
-
-	return {
-		path: mark.path,
-		clear: () => mark.clear(),
-		recordFor(texts) {
-			const record = mark.recordFor([JSON.stringify([exec.command, exec.timeoutMs]), ...texts]);
-			return { read: () => (isRecent() ? record.read() : 0), write: record.write };
-		},
-	};
+	return { ...attemptMark(mark, [exec.command, exec.timeoutMs], clock), clear: () => mark.clear() };
 }
 
-function isPlainFile(destination: string): boolean {
+export function isPlainFile(destination: string): boolean {
 	try {
 		return destination !== "" && !resolveDestination(destination).isStream;
 	} catch {
