@@ -77,3 +77,14 @@ it.each([
 	}
 	expect((await compare()).foreign).toEqual(foreign);
 });
+
+it("does not take one foreign change for the edits of the two runs that follow it", async () => {
+	const { dir, path, files, compare } = await prepare();
+	const afterCommand = files.allowEditsByCommand(() => [path]);
+	await afterCommand();
+
+	dir.write("app.conf", "a foreign text");
+	await afterCommand();
+	await afterCommand();
+	expect((await compare()).foreign).toEqual([path]);
+});

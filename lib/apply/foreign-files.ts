@@ -1,3 +1,4 @@
+import { type BigIntStats, statSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorCode, errorMessage } from "../errors.ts";
@@ -26,6 +27,8 @@ interface Entry<Content> {
 	/** Changes whenever the file does. It is empty if there is no file. */
 	stamp: string;
 	rewrites: number;
+	/** Whether the file was found changed after a run that does not count as its editor. */
+	isDisowned?: boolean;
 }
 
 /** Knows the files that a tool has written, and notices when somebody else changes or deletes one. */
@@ -41,7 +44,7 @@ export class WrittenFiles<Content> {
 
 	/** Records that the file has this content now. */
 	async record(path: string, content: Content, { isStream = false } = {}): Promise<void> {
-		const found = await inspect(path);
+		const found = inspect(path);
 		const previous = this.#entries.get(path);
 		const isRewrite = previous !== undefined && previous.rewrites > 0 && this.#isEqual(previous.content, content);
 		if (found !== undefined)
@@ -88,7 +91,7 @@ export class WrittenFiles<Content> {
 		if (entry === undefined) return;
 		entry.rewrites++;
 
-		const found = await inspect(path);
+		const found = inspect(path);
 		if (found === undefined) return this.#log.warn(`${path} was deleted by somebody else; writing it again`);
 
 		// Either text may have secrets, so the copy is no more readable than either file.
@@ -114,12 +117,15 @@ export class WrittenFiles<Content> {
 	allowEditsByCommand(paths: () => readonly string[]): () => Promise<void> {
 		let hadEdited = true;
 		return async () => {
-			const edited: string[] = [];
-			for (const path of paths()) if ((await this.look(path))?.isForeign) edited.push(path);
-
-			for (const path of hadEdited ? edited : []) {
+			const edited: [string, Entry<Content>][] = [];
+			for (const path of paths()) {
 				const entry = this.#entries.get(path);
-				if (entry !== undefined) entry.stamp = (await inspect(path))?.stamp ?? "";
+				if (entry !== undefined && !entry.isDisowned && (await this.look(path))?.isForeign) edited.push([path, entry]);
+			}
+
+			for (const [path, entry] of edited) {
+				if (hadEdited) entry.stamp = inspect(path)?.stamp ?? "";
+				else entry.isDisowned = true;
 			}
 			hadEdited = edited.length > 0;
 		};
@@ -129,7 +135,7 @@ export class WrittenFiles<Content> {
 		// The metadata of a device or pipe does not reflect what was written to it.
 		if (entry.isStream) return false;
 
-		const found = await inspect(path);
+		const found = inspect(path);
 		if ((found?.stamp ?? "") === entry.stamp) return false;
 
 		// `touch`, `chmod` or a copy of the directory changes only the stamp.
@@ -153,10 +159,14 @@ export function explainForeignFiles([path]: readonly string[]): string {
 }
 
 /** Returns undefined if the file is missing or out of reach. A write then reports why. */
-async function inspect(path: string) {
-	const info = await stat(path, { bigint: true }).catch((error: unknown) => {
+function inspect(path: string) {
+	let info: BigIntStats | undefined;
+	try {
+		// The thread pool would cost more than the call itself, which counts for a template with thousands of files.
+		info = statSync(path, { bigint: true, throwIfNoEntry: false });
+	} catch (error) {
 		if (errorCode(error) === undefined) throw error;
-	});
+	}
 	if (info === undefined) return undefined;
 
 	return {
