@@ -64,6 +64,6 @@ describe("commands", () => {
 
 	it("the timeout kills all processes that a command has started", async () => {
 		const run = runCommand({ text: "sleep 60; true" }, { environment, timeoutMs: 100 });
-		await expect(run).rejects.toThrow("did not finish within its time limit of 100ms");
+		await expect(run).rejects.toThrow(/did not finish within its time limit of 100ms.*SIGKILL, so raise its timeout/);
 	});
 });
