@@ -159,6 +159,18 @@ test("a reload finds an HAProxy that has left its working directory, and spares 
 	expect(isAlive(other)).toBe(true);
 });
 
+test.each([
+	["in its text", (port: number) => `${port}`],
+	["in a range", (port: number) => `${port}-${port}`],
+])("HAProxy starts and reloads if the file binds a port twice %s", async (_, spell) => {
+	const { host, port, configure, reload, hasOneProcess, ask } = await prepare("dash", { offersPorts: true });
+	configure(`${host}:${port}\n\tbind ${host}:${spell(port)}`);
+	await reload();
+	await reload();
+	await hasOneProcess();
+	expect(await ask()).toBe(503);
+});
+
 test("a second HAProxy cannot open the port, and reloads go on working", async () => {
 	const { reload, startByHand, hasOneProcess, ask } = await prepare("dash", { offersPorts: true });
 	await reload();

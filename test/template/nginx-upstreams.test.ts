@@ -117,6 +117,20 @@ test("the script reloads its own nginx without the pid file, and no other", asyn
 	expect([await site.ask(), await other.ask()]).toEqual(["a", 502]);
 });
 
+test("the script reloads an nginx with another main file and the usual pid file", async () => {
+	const site = prepare();
+	await site.render();
+	writeFileSync(site.path("custom.conf"), site.read("nginx.conf"));
+	const start = '"$0" -p "$PWD" -c custom.conf -e stderr >own.log 2>&1';
+	await succeed("sh", ["-c", start, programPath("nginx")], { cwd: site.path("") });
+	expect(await site.ask()).toBe(502);
+
+	await site.addInstance("a");
+	await site.render();
+	expect(await site.reload()).toMatchObject({ exitCode: 0, stdout: "" });
+	expect(await site.ask()).toBe("a");
+});
+
 test("during an upgrade of nginx, the script fails until the previous master has no workers", async () => {
 	const site = prepare();
 	await site.render();
