@@ -155,3 +155,37 @@ it("warns about a rejected token while its tool keeps trying, unless a successor
 	list.rejectToken("secret 7", "7");
 	expect([after(1), after(70_000)]).toEqual([["7 false", "8 true"], []]);
 });
+
+it("goes on warning if a tool restarts with its rejected token", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1");
+	list.recordAnnouncement(base, "127.0.0.1", "owner", "secret");
+	list.rejectToken("secret", base.ID);
+
+	for (let round = 0; round < 5; round++) {
+		clock.advance(40_000);
+		list.rejectToken("secret", "restarted");
+	}
+	expect(list.current()).toMatchObject([{ Ready: false }]);
+});
+
+it.each([
+	["has run beside it", 0, 2],
+	["starts later", 40_000, 1],
+])("a dead tool is replaced by one with its configuration only if that starts later: it %s", (_, pauseMs, count) => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1", base.Host);
+	const announce = (ID: string) => {
+		const Files = [{ Name: ID, Destination: `/etc/${ID}`, State: "rendered", WaitsFor: [], Uses: [] }];
+		const announcement = { ...base, ID, Files, SaysGoodbye: true, Configuration: "/etc/common.hcl" };
+		list.recordAnnouncement(announcement as unknown as ReceivedAnnouncement, "127.0.0.1", "");
+	};
+
+	for (let second = 0; second < 10; second++, clock.advance(1_000)) {
+		announce("dead");
+		if (pauseMs === 0) announce("other");
+	}
+	clock.advance(pauseMs);
+	for (let second = 0; second < 60; second++, clock.advance(1_000)) announce("other");
+	expect(list.current()).toHaveLength(count);
+});
