@@ -200,8 +200,9 @@ export class Loader {
 		if (exit === undefined) return;
 
 		const trial = this.#trial instanceof FailedTrial || child.program.exitedOnRequest ? undefined : this.#trial;
-		if (trial === undefined || !failsTrial(trial, exit, await exitedAtMs))
-			return this.#parts.onExit(child, exit, config);
+		const hasFailedTrial = trial !== undefined && failsTrial(trial, exit, await exitedAtMs);
+		// A stop signal can arrive while the processes that the child has left behind are being stopped.
+		if (!hasFailedTrial || supervisor.phase !== "exited") return this.#parts.onExit(child, exit, config);
 
 		this.#trial = new FailedTrial(trial, child.name, exit);
 		supervisor.forget();

@@ -16,8 +16,8 @@ import type { Standing } from "../rolling/rollouts.ts";
 export interface RestartTurn {
 	/** Returns whether this process must keep its variables, because restarts have failed or that cannot be found out. */
 	mustWait(version: string): Promise<boolean>;
-	/** Waits until the application is ready, and records the result for the other processes. */
-	awaitReady(version: string, child: Child | undefined): Promise<void>;
+	/** Waits until the application is ready, and records the result for the others, unless it is a blameless failure. */
+	awaitReady(version: string, child: Child | undefined, options?: { readonly isBlameless: boolean }): Promise<void>;
 	/** Records for the other processes that the `-on-change` command failed. */
 	recordFailure(version: string): Promise<void>;
 	/** Releases the lock, so that the next process can restart. */
@@ -112,11 +112,11 @@ export class RestartCoordinator {
 				standing = await this.#judge(connection, version);
 				return !this.#mayRestart(standing, version, connection.rolling);
 			},
-			awaitReady: (version, child) => {
+			awaitReady: (version, child, options) => {
 				const endsHalt = standing !== "open";
 				this.#readinessCheck = this.#checkReadiness(
 					connection,
-					{ version, working, endsHalt },
+					{ version, working, endsHalt, ...options },
 					child,
 					this.#closing.signal,
 				);
@@ -237,7 +237,8 @@ export class RestartCoordinator {
 			version,
 			working,
 			endsHalt,
-		}: { readonly version: string; readonly working: string | undefined; readonly endsHalt: boolean },
+			isBlameless = false,
+		}: { readonly version: string; readonly working: string | undefined; endsHalt: boolean; isBlameless?: boolean },
 		child: Child | undefined,
 		signal: AbortSignal,
 	): Promise<void> {
@@ -252,6 +253,7 @@ export class RestartCoordinator {
 			probe === undefined || (await waitUntilReady(probe, { timeoutMs, clock: this.#clock, signal: probing.signal }));
 		signal.removeEventListener("abort", abort);
 		if (signal.aborted) return;
+		if (!isReady && isBlameless) return this.#logger.error("the command is not ready after the run at the start");
 		if (!isReady)
 			return this.#recordFailure(connection, version, working, "the command is not ready after the restart");
 

@@ -29,6 +29,7 @@ export class Updater {
 	readonly loader: Loader;
 	readonly #parts: UpdaterParts;
 	readonly #applier: Applier<Revision>;
+	readonly #firstConfig: Revision["config"];
 	/** Aborted when there may be something to do. */
 	#awake = new AbortController();
 	/** Aborted when the child is down, and must not wait for a turn. */
@@ -41,6 +42,7 @@ export class Updater {
 
 	constructor(parts: UpdaterParts) {
 		this.#parts = parts;
+		this.#firstConfig = parts.config();
 		this.loader = new Loader(parts, () => {
 			this.#turnWait.abort();
 			this.wake();
@@ -205,8 +207,9 @@ export class Updater {
 
 		// A halted rollout keeps only new variables back, and not after a reload or when a secret is about to expire.
 		const isRepair = applier.problem?.isFinal === true;
-		const isKnown = isRepair || sameRevision(next, applier.loaded) || this.loader.fileAtStart(next) === "current";
-		const isReload = this.#tried !== undefined && this.#tried.revision.config !== next.config;
+		const isUnchangedStart = this.loader.fileAtStart(next) === "current";
+		const isKnown = isRepair || sameRevision(next, applier.loaded) || isUnchangedStart;
+		const isReload = (this.#tried?.revision.config ?? this.#firstConfig) !== next.config;
 		const mustWait = !isReload && (await turn.mustWait(next.version)) && !isKnown;
 		if (mustWait && !leaseDeadline.signal.aborted) return this.#holdBack(next);
 		if (this.#turnWait.signal.aborted || (await supervisor.isLeaving())) return;
@@ -226,9 +229,10 @@ export class Updater {
 			}
 		}
 
+		// A failure with values that have worked before says nothing about them, so it must not halt the others.
 		const { version } = applier.wanted ?? next;
-		if (applier.isCurrent) await turn.awaitReady(version, supervisor.child);
-		else if (hasFailed() && !isRepair && !closing.aborted) await turn.recordFailure(version);
+		if (applier.isCurrent) await turn.awaitReady(version, supervisor.child, { isBlameless: isUnchangedStart });
+		else if (hasFailed() && !isRepair && !isUnchangedStart && !closing.aborted) await turn.recordFailure(version);
 	}
 
 	/** Stops the child if its replacement can start. Returns false if no attempt should follow. */
@@ -254,6 +258,10 @@ export class Updater {
 		const { restarts, logger, latest } = this.#parts;
 		this.#heldBack = next;
 		logger.error(heldBackText);
+		if (next.config.once) {
+			this.#parts.onOnce(next, /* isApplied */ false);
+			return;
+		}
 
 		const currentVersion = () => (this.#isHeldBack ? latest()?.version : undefined);
 		restarts.awaitPermission(next.config, currentVersion, () => {

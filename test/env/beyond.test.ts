@@ -405,8 +405,29 @@ describe("functions that only disco-env has", () => {
 		await Promise.all(first.map((one) => one.stop()));
 		const second = startAll();
 		await eventually("the halt", () => countOf(second, "not restarted because") === 2);
+
+		// A single run cannot wait for the next change.
+		writeFileSync(join(dir, "third.env"), "A=1\n");
+		const single = start(["-once", "-prefix", "app", "-file", join(dir, "third.env"), ...options]);
+		await eventually("the end of -once", () => single.child.exitCode === 14);
+
+		second[0]?.child.kill("SIGHUP");
+		await eventually("the forced change", () => readFileSync(files[0] as string, "utf8") === "A=2\n");
 		await agent.client.kv.put("app/B", "1");
 		await have("A=2\nB=1\n");
+	});
+
+	test("rolling: a failed run at the start does not halt the others", async () => {
+		const [first, second] = [join(dir, "one.env"), join(dir, "two.env")] as const;
+		const options = ["-prefix", "app", "-restart-lock", "svc/app", "-command-retry=false"];
+		await agent.client.kv.put("app/A", "1");
+		writeFileSync(first, "A=1\n");
+		writeFileSync(second, "A=0\n");
+
+		const failing = start([...options, "-file", first, "-on-change", "exec=false"]);
+		await eventually("the failure", () => failing.output().includes("waiting for the next change"));
+		start([...options, "-file", second, "-on-change", "exec=true"]);
+		await eventually("the change", () => readFileSync(second, "utf8") === "A=1\n");
 	});
 
 	test("rolling: programs restart one after the other, and the first failure stops the others", async () => {
