@@ -102,6 +102,11 @@ export class Applier<Version> {
 		this.#plans.follow(this.#change());
 	}
 
+	/** Reports during `write` that the program may have loaded a foreign file, so that this attempt runs the command. */
+	doubt(): void {
+		this.#loaded = undefined;
+	}
+
 	/** Reports that a command has failed after `load` had stopped waiting for it. */
 	failedLate(error: DiscoError): void {
 		this.#loaded = undefined;
@@ -154,7 +159,7 @@ export class Applier<Version> {
 			const purpose = { kind: "rollback", cause: failure } as const;
 			const second =
 				fallback === undefined ? undefined : await this.#attempt(fallback, purpose, isLast ? attempts : undefined);
-			if (fallback !== undefined && second === undefined) this.#triesLeft--;
+			if (fallback !== undefined && second === undefined && !this.#steps.isEmpty?.(fallback)) this.#triesLeft--;
 
 			const isCauseElsewhere = isBlameless && !isLast && second?.outcome === "failed" && second.step !== "write";
 			if (isCauseElsewhere && (await this.#putBack(wanted, failure))) return;
@@ -263,7 +268,7 @@ export class Applier<Version> {
 			const [wasLacking, isDown] = [this.#isLacking, this.#observe() === "down"];
 			const hasRecovered = () => wasLacking && this.#observe() === "current";
 			const hasChanged = () => hasRecovered() || (!isDown && this.#observe() === "down");
-			const purpose = { kind: "repair", isDown } as const;
+			const purpose = { kind: "repair", isDown, isPrecaution: !wasLacking } as const;
 
 			// Starting a program that is down can do no harm, so no limit applies.
 			const failure =

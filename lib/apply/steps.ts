@@ -5,11 +5,11 @@ import type { AttemptRecord } from "../process/attempts.ts";
 /** What can be seen of a program: it has its files, has something else, or is down. */
 export type Observation = "current" | "differs" | "down" | "unknown";
 
-/** Why a version is being loaded. `repair` also covers the run at a tool's start. */
+/** Why a version is being loaded. A repair is a precaution if nothing was seen to be wrong, as at the start. */
 export type Purpose =
 	| { readonly kind: "change" }
 	| { readonly kind: "rollback"; readonly cause: Failure }
-	| { readonly kind: "repair"; readonly isDown: boolean };
+	| { readonly kind: "repair"; readonly isDown: boolean; readonly isPrecaution?: boolean };
 
 export interface Failure {
 	readonly step: "write" | "load" | "verify";
@@ -33,6 +33,8 @@ export interface Steps<Version> {
 	fallbackFor?(failed: Version, failure: Failure, good: Version | undefined): Version | undefined;
 	/** Returns whether the version cannot have broken the program for its fallback too, as with a list of instances. */
 	isBlameless?(failed: Version, failure: Failure): boolean;
+	/** Returns whether a fallback has left the program nothing to load, so that its success proves nothing. */
+	isEmpty?(fallback: Version): boolean;
 	/** Returns whether only another version can end this failure of `write`. Other ones are retried without an end. */
 	isRefusal?(error: DiscoError): boolean;
 	/** Returns the file that counts the attempts with this version across restarts of the tool. */

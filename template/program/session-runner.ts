@@ -32,6 +32,13 @@ export function createRunnerAndWatches(
 	const programEnd = new AbortController();
 	void program.ended.then(() => programEnd.abort());
 
+	let hasNotified = false;
+	function notifyReady(): void {
+		if (hasNotified) return;
+		hasNotified = true;
+		notifySystemdReady(visibleVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
+	}
+
 	let hasRendered = false;
 	const runner = createRunner({
 		clock: nodeClock,
@@ -48,8 +55,7 @@ export function createRunnerAndWatches(
 		async onRendered(changed, isSkipped = false) {
 			const isFirst = !hasRendered;
 			hasRendered = true;
-			if (isFirst)
-				notifySystemdReady(visibleVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
+			notifyReady();
 
 			if (config.dry) return undefined;
 			if (isSkipped) program.skipStart();
@@ -60,6 +66,8 @@ export function createRunnerAndWatches(
 			nginx.look();
 			return error;
 		},
+		// The run at the start may wait for a unit that systemd starts only after this one.
+		onUpToDate: notifyReady,
 		onEarlyRepair: () => haproxy.aroundExec(() => notifyExec(/* changed */ true, program, balancer), programEnd.signal),
 		settle: () => Promise.all(haproxy.active.map((driver) => driver.settled(haproxySyncTimeoutMs))),
 		onWaiting: (_template, waits) => {

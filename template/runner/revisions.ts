@@ -98,10 +98,11 @@ export class Revisions {
 		this.#placed = revision;
 	}
 
-	/** Writes the revision on the disk again if somebody else has changed its files. Errors: those of `write`. */
-	async replaceForeign(): Promise<void> {
-		if (!(await this.#spec.compare?.())?.mayRewrite) return;
+	/** Writes the revision on the disk again if somebody else has changed its files, and returns whether it has. */
+	async replaceForeign(): Promise<boolean> {
+		if (!(await this.#spec.compare?.())?.mayRewrite) return false;
 		this.#recordWrite(await this.#spec.write(this.#placed.text ?? "", { keepsPlaced: false }));
+		return true;
 	}
 
 	#recordWrite(written: Written): void {

@@ -692,6 +692,18 @@ describe("retries of commands", () => {
 		expect([files.get("t"), runner.report()[0]?.counts.rolledBack]).toEqual(["old", 3]);
 	});
 
+	it("keeps trying a first file, because no previous one shows that it is to blame", async () => {
+		const { clock, files, template, start } = world();
+		const runCommand = async () => {
+			if (clock.monotonicMs() < 60_000) throw failure;
+		};
+		const actions = { restore: restoreWith(() => files.delete("t")), lacksFiles: () => !files.has("t") };
+		const { runner } = start([template("t", () => "new", { commandKey: "c", runCommand, ...actions })]);
+
+		await clock.advanceAsync(600_000);
+		expect([files.get("t"), runner.report()[0]?.state]).toEqual(["new", "rendered"]);
+	});
+
 	it("tries a file three times if the command works only with the previous one", async () => {
 		const { clock, files, template, start } = world();
 		const restore = restoreWith(() => files.set("t", "old"));
@@ -1037,6 +1049,16 @@ describe("the run at the start", () => {
 		await clock.advanceAsync(600_000);
 		expect(log.filter((line) => line.startsWith("run"))).toEqual(["run s"]);
 		expect(runner.report()).toMatchObject([{ state: "rendered" }, { state: "rendered" }]);
+	});
+
+	it("follows the news that the files are up to date, and is not fatal", async () => {
+		const { template, start, files, log } = world({ onUpToDate: () => void log.push("up to date") });
+		files.set("t", "1");
+		const runCommand = () => Promise.reject(new DiscoError("COMMAND_FAILED", "not running"));
+		const more = { commandKey: "c", runsAtStart: true, errorFatal: true, runCommand };
+		const { give, end } = start([template("t", () => "1", more)]);
+		await give();
+		expect([log, end()]).toEqual([["up to date", "error not running", "unchanged"], undefined]);
 	});
 
 	it("is retried after a failure, and rolls nothing back", async () => {

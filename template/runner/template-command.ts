@@ -50,6 +50,7 @@ export class TemplateCommand {
 					this.#changedStates.every(({ files: { wanted } }) =>
 						step === "verify" ? wanted.hasOnlyServers : wanted.hasOnlyInstances,
 					),
+				isEmpty: () => this.#lacksFiles,
 				isRefusal: (error) => dependsOnData(error) && !isShortage(error),
 				recordFor: (version) => mark?.recordFor(version.map(({ text = "" }) => text)),
 				async onApplied() {
@@ -148,14 +149,13 @@ export class TemplateCommand {
 
 			// A retry that loaded a foreign file would count as a success of ours.
 			const isRetry = this.#applier.problem !== undefined && revision !== state.files.fallback;
-			if (isRetry && state.isConfirmed) await state.files.replaceForeign();
+			if (isRetry && state.isConfirmed && (await state.files.replaceForeign())) this.#applier.doubt();
 		}
 	}
 
 	async #load(purpose: Purpose): Promise<void> {
 		const specs = this.states.map(({ spec }) => spec);
-		const isRollback = purpose.kind === "rollback";
-		const hasNoFile = isRollback && specs.every((spec) => spec.lacksFiles?.());
+		const hasNoFile = purpose.kind === "rollback" && this.#lacksFiles;
 		this.#unverified = [];
 
 		try {
@@ -166,6 +166,10 @@ export class TemplateCommand {
 		} finally {
 			for (const spec of specs) await spec.afterCommand?.(purpose);
 		}
+	}
+
+	get #lacksFiles(): boolean {
+		return this.states.every(({ spec }) => spec.lacksFiles?.());
 	}
 
 	get #changedStates(): readonly TemplateState[] {

@@ -206,7 +206,9 @@ class World {
 			? []
 			: setup.templates) {
 			if (rollsBack && files.get(name)?.includes("syntax")) this.#violate("a refused file stays on the disk");
-			if (rollsBack && verifies && programs.get(program)?.get(name)?.includes("wrong"))
+			// A refused file that is kept also keeps the rollback of another one from loading.
+			const canLoad = ![...files.values()].some((text) => text.includes("syntax"));
+			if (rollsBack && verifies && canLoad && programs.get(program)?.get(name)?.includes("wrong"))
 				this.#violate("a file that fails verify stays loaded");
 		}
 
