@@ -553,6 +553,10 @@ export class Driver {
 	problem(): string | undefined {
 		if (!this.#state.isDue && this.#findTrouble()?.kind === "down") return "HAProxy does not reply on its socket";
 
+		const [rival] = this.#connections.flatMap(({ replaced }) => replaced.rival ?? []);
+		if (rival !== undefined)
+			return `a second HAProxy has taken the socket, and process ${rival} still serves its old servers; stop both, and start HAProxy once`;
+
 		const lacksServers = this.hasBlock ? !isApplied([this.status()]) : this.#state.trouble?.kind === "differs";
 		return lacksServers ? "HAProxy does not have the current servers" : undefined;
 	}

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { createLogger } from "../../lib/log/index.ts";
+import { FakeClock } from "../../lib/env/testing/index.ts";
+import { createLogger, silentLogger } from "../../lib/log/index.ts";
 import { type Processes, ReplacedProcesses } from "./frozen-process.ts";
 
 type Look = ReturnType<Processes["inspect"]>;
@@ -24,6 +25,7 @@ function run(looks: readonly Look[], nextPid = 8) {
 	const log = createLogger({ level: "info", format: "text", clock, write: (line) => void lines.push(line) });
 	const replaced = new ReplacedProcesses(clock, log, {
 		inspect: (pid) => (pid === 7 ? looks[Math.min(count++, looks.length - 1)] : undefined),
+		listens: () => false,
 		kill: (pid) => void killed.push(pid),
 	});
 
@@ -45,4 +47,24 @@ test.each<[string, Look[], number?]>([
 	["has only been reconnected", [serving, pending], 7],
 ])("nothing is killed if the process %s", (_, looks, nextPid) => {
 	expect(run(looks, nextPid)).toEqual({ killed: [], log: "" });
+});
+
+test.each([true, false])("a replaced process is a rival for as long as it listens (%s)", (listens) => {
+	const clock = new FakeClock();
+	let look: Look = serving;
+	const replaced = new ReplacedProcesses(clock, silentLogger, {
+		inspect: () => look,
+		listens: () => listens,
+		kill() {},
+	});
+	replaced.onProcess(7);
+	replaced.onProcess(8);
+	expect(replaced.rival).toBeUndefined();
+
+	clock.advance(60_000);
+	expect(replaced.rival).toBe(listens ? 7 : undefined);
+
+	look = undefined;
+	clock.advance(1_000);
+	expect([replaced.rival, clock.pendingCount]).toEqual([undefined, 0]);
 });

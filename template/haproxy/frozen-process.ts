@@ -1,3 +1,4 @@
+import { readdirSync, readlinkSync } from "node:fs";
 import { constants } from "node:os";
 import type { Clock } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
@@ -8,13 +9,15 @@ import { hasProcessTable, readProcess, readProcFile } from "../../lib/process/pr
 export interface Processes {
 	/** Returns undefined unless the ID belongs to a living HAProxy in this PID namespace. */
 	inspect(pid: number): { readonly id: string; readonly hasPendingStop: boolean } | undefined;
+	/** Returns true if the process can be seen to listen on a TCP port. */
+	listens(pid: number): boolean;
 	kill(pid: number): void;
 }
 
 const lookIntervalMs = 1_000;
 /** A process is frozen if this many looks in a row find its stop signal pending, which takes three seconds. */
 const looksUntilFrozen = 4;
-/** A process that has not been told to stop after this many looks is left alone. */
+/** A process that has not been told to stop after this many looks is left alone, and reported if it still listens. */
 const looksMax = 15;
 
 /**
@@ -29,11 +32,17 @@ export class ReplacedProcesses {
 	readonly #log: Logger;
 	readonly #processes: Processes;
 	#current: { readonly pid: number; readonly id: string | undefined } | undefined;
+	readonly #rivals = new Set<number>();
 
 	constructor(clock: Clock, log: Logger, processes = linuxProcesses) {
 		this.#clock = clock;
 		this.#log = log;
 		this.#processes = processes;
+	}
+
+	/** A process that has lost the socket to another HAProxy, but still gets connections, as after a start by hand. */
+	get rival(): number | undefined {
+		return [...this.#rivals].find((pid) => pid !== this.#current?.pid);
 	}
 
 	/** Call it with the ID of each process that replies on one socket. */
@@ -45,11 +54,13 @@ export class ReplacedProcesses {
 
 	#look(pid: number, id: string, looks: number, earlierPending: number): void {
 		const found = this.#processes.inspect(pid);
-		if (found?.id !== id) return;
+		this.#rivals.delete(pid);
+		if (found?.id !== id || pid === this.#current?.pid) return;
+		if (looks >= looksMax && this.#processes.listens(pid)) this.#rivals.add(pid);
 
 		const pending = found.hasPendingStop ? earlierPending + 1 : 0;
 		if (pending === looksUntilFrozen) this.#kill(pid);
-		else if (pending > 0 || looks < looksMax)
+		else if (pending > 0 || looks < looksMax || this.#rivals.has(pid))
 			this.#clock.after(lookIntervalMs, () => this.#look(pid, id, looks + 1, pending));
 	}
 
@@ -69,6 +80,19 @@ export class ReplacedProcesses {
 	}
 }
 
+/** The state of a listening socket in /proc/net/tcp. */
+const listenState = "0A";
+
+/** Another user's descriptors are hidden, and any descriptor can be closed meanwhile. */
+function ifVisible<Value>(read: () => Value): Value | undefined {
+	try {
+		return read();
+	} catch (error) {
+		if (errorCode(error) === undefined) throw error;
+		return undefined;
+	}
+}
+
 const linuxProcesses: Processes = {
 	inspect(pid) {
 		const info = hasProcessTable() ? readProcess(pid) : undefined;
@@ -77,6 +101,13 @@ const linuxProcesses: Processes = {
 		const pending = BigInt(`0x${/^ShdPnd:\s*(\w+)/m.exec(readProcFile(pid, "status"))?.[1] ?? "0"}`);
 		const isPending = (signal: number) => ((pending >> BigInt(signal - 1)) & 1n) === 1n;
 		return { id: info.id, hasPendingStop: [constants.signals.SIGUSR1, constants.signals.SIGTERM].some(isPending) };
+	},
+	listens(pid) {
+		const rows = ["tcp", "tcp6"].flatMap((table) => readProcFile(pid, `net/${table}`).split("\n"));
+		const listeners = rows.map((row) => row.trim().split(/\s+/)).filter((cells) => cells[3] === listenState);
+		const targets = new Set(listeners.map((cells) => `socket:[${cells[9]}]`));
+		const descriptors = ifVisible(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+		return descriptors.some((each) => targets.has(ifVisible(() => readlinkSync(`/proc/${pid}/fd/${each}`)) ?? ""));
 	},
 	kill: (pid) => void process.kill(pid, "SIGKILL"),
 };

@@ -6,7 +6,10 @@ import { readProcFile } from "../../lib/process/process-table.ts";
 /** Matches the `pid` directive at the start of a line, and captures its path. */
 const pidDirectivePattern = /^[ \t]*pid[ \t]+["']?([^"';\n]+)/m;
 
-/** Notices when an nginx that has run a rendered `nginx.conf` stops. It needs Linux. */
+/** The distribution's nginx includes the files in this directory. */
+const nginxDirectory = "/etc/nginx/";
+
+/** Notices when an nginx that has run a rendered `nginx.conf`, or a file in its directory, stops. It needs Linux. */
 export interface NginxWatch {
 	/** Looks for the nginx of each file. Call it after the commands have run. */
 	look(): void;
@@ -16,7 +19,7 @@ export interface NginxWatch {
 
 /** An nginx is missed only after it has been seen, because its pid file may belong to another container. */
 export function createNginxWatch(destinations: readonly string[]): NginxWatch {
-	const files = destinations.filter((path) => basename(path) === "nginx.conf");
+	const files = [...new Set(destinations.flatMap((path) => findMainFile(path) ?? []))];
 	/** The ID of the last master process, by file. */
 	const masters = new Map<string, number>();
 	/** The pid file that each file named when the commands last ran. */
@@ -38,9 +41,14 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 		problem() {
 			findMasters();
 			const file = files.find((each) => masters.has(each) && !isMaster(masters.get(each)));
-			return file && `the nginx of ${file} has stopped; start it again, for example with the reload command`;
+			return file && `the nginx of ${file} has stopped; start it again`;
 		},
 	};
+}
+
+function findMainFile(destination: string): string | undefined {
+	if (basename(destination) === "nginx.conf") return destination;
+	return resolve(destination).startsWith(nginxDirectory) ? `${nginxDirectory}nginx.conf` : undefined;
 }
 
 function isMaster(pid: number | undefined): boolean {
