@@ -1,10 +1,13 @@
-import { connect } from "node:net";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { text as textOf } from "node:stream/consumers";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { FairQueue, type QueuedRequest } from "../../util/fair-queue/index.ts";
 import { RawClient as Client, request } from "../testing/raw-client.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
+import { Connection } from "./connection.ts";
 
 afterEach(closeAgents);
 
@@ -42,6 +45,37 @@ describe("a connection", () => {
 			expect(await client.readResponse()).toMatch(/true$/);
 			expect((await client.readResponse()).endsWith(`\r\n\r\n${value}`)).toBe(true);
 		}
+	});
+
+	it.each([
+		["without a body", request("GET /a")],
+		["with a body", request("PUT /a", "", "1")],
+		["with a chunked body", `${request("PUT /a", "Transfer-Encoding: chunked\r\n")}1\r\n1\r\n0\r\n\r\n`],
+	])("parses only a few of the requests %s that wait behind another", async (_, text) => {
+		const server = createServer();
+		const deps = { queue: { canRunNow: () => true } as FairQueue, clock: nodeClock, headerBytesMax: 16_384 };
+		let [parsed, answered, waitingMax] = [0, 0, 0];
+		server.on("connection", (socket) => {
+			const connection = new Connection(socket, deps);
+			server.on("request", (incoming, response) => {
+				waitingMax = Math.max(waitingMax, ++parsed - answered);
+				connection.admit(incoming, response, () => setImmediate(() => response.end(String(++answered))));
+			});
+		});
+		await once(server.listen(0, "127.0.0.1"), "listening");
+		onTestFinished(() => void server.close().closeAllConnections());
+
+		const client = new Client((server.address() as AddressInfo).port).send(text.repeat(1000));
+		for (let number = 1; number <= 1000; number++) expect(await client.readResponse()).toMatch(`\r\n\r\n${number}`);
+		expect(waitingMax).toBeLessThan(40);
+	});
+
+	it("keeps a large body intact that is full of empty lines", async () => {
+		const { port } = await agent();
+		const body = request("GET /ä").repeat(10_000);
+		const client = new Client(port).send(request("PUT /v1/kv/a", "", body) + request("GET /v1/kv/a?raw"));
+		expect(await client.readResponse()).toMatch(/true$/);
+		expect((await client.readResponse()).endsWith(Buffer.from(body).toString("latin1"))).toBe(true);
 	});
 
 	it("responds to the requests before a malformed one", async () => {
