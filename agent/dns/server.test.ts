@@ -1,8 +1,8 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { decode, encode } from "dns-packet";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { createDnsServer, type DnsServer } from "./server.ts";
@@ -115,6 +115,24 @@ describe("TCP", () => {
 		socket.end(Buffer.concat([framed(question(1)), framed(question(2))]));
 		expect((await ids).sort()).toEqual([1, 2]);
 		await once(socket, "close");
+	});
+
+	it("sends an answer that is ready only after the client has half-closed", async () => {
+		let clientEnded: Promise<unknown>;
+		const service = createTcpService(async (packet) => {
+			await clientEnded;
+			await new Promise((resolve) => setImmediate(resolve));
+			return packet;
+		}, clock);
+		service.server.on("connection", (accepted) => {
+			clientEnded = once(accepted, "end");
+		});
+		await once(service.server.listen(0, host), "listening");
+		onTestFinished(() => void service.server.close());
+
+		const socket = connect({ host, port: (service.server.address() as AddressInfo).port });
+		socket.end(framed(question(1)));
+		expect(Buffer.concat(await socket.toArray())).toEqual(framed(question(1)));
 	});
 
 	it.each([
