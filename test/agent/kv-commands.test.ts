@@ -44,11 +44,25 @@ describe("disco kv", () => {
 		expect(stderr).not.toContain("cd9");
 	});
 
-	it("names the neighbours that a prefix removes", async () => {
-		for (const key of ["api/prod/A", "api/prod-eu/A"]) await agent.client.kv.put(key, "1");
-		expect((await kv(["delete", "-recurse", "api/prod"])).stdout).toBe(
-			"Removed everything below: api/prod\nAlso removed, because it begins with api/prod: api/prod-eu/\n",
-		);
+	it("refuses to delete a prefix that ends inside another name", async () => {
+		const all = ["api/prod-eu/A", "api/prod/A"];
+		for (const key of all) await agent.client.kv.put(key, "1");
+
+		for (const prefix of ["api/prod", "/api//prod", "api/pro"]) {
+			const refusal = { exitCode: 1, stdout: "", stderr: expect.stringContaining("also matches api/prod-eu/") };
+			expect(await kv(["delete", "-recurse", prefix])).toMatchObject(refusal);
+		}
+		expect(await keys("api/")).toEqual(all);
+
+		expect(await kv(["delete", "-recurse", "api/prod"], { DISCO_COMPAT: "1" })).toMatchObject({ exitCode: 0 });
+		expect(await keys("api/")).toEqual([]);
+	});
+
+	it("deletes a directory, a name without neighbours, and a prefix that ends with punctuation", async () => {
+		for (const key of ["a/1", "ab/1", "b", "b/1", "tmp-1", "tmp-2/1"]) await agent.client.kv.put(`gone/${key}`, "1");
+		for (const prefix of ["a/", "b", "tmp-"])
+			expect(await kv(["delete", "-recurse", `gone/${prefix}`])).toMatchObject({ exitCode: 0 });
+		expect(await keys("gone/")).toEqual(["gone/ab/1"]);
 	});
 
 	it("imports nothing if a value is not base64, and names its key", async () => {
@@ -149,6 +163,7 @@ describe("disco kv", () => {
 				exitCode: 1,
 				stdout: `+ ${stored}-copy: "x"\n`,
 			});
+			expect(await kv(["delete", `${key}-copy`])).toMatchObject(done);
 			expect(await kv(["delete", "-recurse", key])).toMatchObject(done);
 			expect(await kv(["get", key])).toMatchObject({ exitCode: 1 });
 			expect(await kv(["import", stdout])).toMatchObject(done);
