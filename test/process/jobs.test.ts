@@ -7,7 +7,7 @@ import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually, outcome } from "../support/programs.ts";
 
-/** Tests that the children of `disco lock` and `disco watch` do not outlive them. */
+/** Tests that the children of `disco lock` and `disco watch` do not outlive them, and the exit code of `disco lock`. */
 
 let agent: DevAgent;
 beforeAll(async () => {
@@ -79,4 +79,17 @@ test("under nohup, the job keeps running with its lock", async () => {
 	expect(sessions.find(({ ID }) => ID === held)?.Name).toBe('disco lock for "sh ..." at jobs/nohup');
 	await expect(agent.client.lock("jobs/nohup", { signal: AbortSignal.timeout(1_000) })).rejects.toThrow("stopped");
 	expect(started.isJobAlive()).toBe(true);
+});
+
+test.each([
+	["exit 7", [], {}, 2],
+	["kill -KILL $$", [], {}, 2],
+	["true", [], {}, 0],
+	["exit 7", ["-child-exit-code=false"], {}, 0],
+	["exit 7", [], { DISCO_COMPAT: "1" }, 0],
+	["exit 7", ["-child-exit-code"], { DISCO_COMPAT: "1" }, 2],
+])("disco lock runs %j with %j and %j, and exits with %i", async (command, flags, variables, exitCode) => {
+	const [program = "", ...words] = [...discoWords, "lock", ...flags, "jobs/exit", command];
+	const env = { CONSUL_HTTP_ADDR: agent.address, ...variables };
+	expect(await outcome(program, words, { env })).toMatchObject({ exitCode });
 });
