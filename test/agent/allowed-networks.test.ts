@@ -17,8 +17,9 @@ it("refuses members from outside of serf_lan_allowed_cidrs", async () => {
 	const names = async () => (await agent.client.agent.members()).map(({ Name }) => Name).sort();
 
 	try {
-		// As with Consul, a rejected agent has already received the reply and believes that it has joined.
-		await join(far.httpAddress);
+		const refusal = { exitCode: 1, stderr: expect.stringContaining("not allowed by serf_lan_allowed_cidrs") };
+		expect(await join(far.httpAddress)).toMatchObject(refusal);
+		expect(await far.client.agent.members()).toMatchObject([{ Name: "far" }]);
 		expect(await join(near.httpAddress)).toMatchObject({ exitCode: 0 });
 		await eventually("the member that may come", async () => (await names()).join() === "n1,near");
 		expect(agent.output()).toMatch(

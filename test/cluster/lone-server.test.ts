@@ -60,6 +60,17 @@ it("works alone on loopback, and accepts another machine only with -bind", async
 	expect((await disco(1, "info")).stdout).not.toContain("refuses_agents");
 }, 60_000);
 
+it("tells an agent on its own machine that the join is refused", async () => {
+	await start(1, temporaryDir(), first);
+	const args = ["-node=near", `-data-dir=${temporaryDir()}`, "-bind=127.0.1.2", "-client=127.0.1.2"];
+	const near = launchAgent(args, { inside: networks.inside(1), dir: temporaryDir(), until: "test" });
+	const atNear = "-http-addr=127.0.1.2:8500";
+	await near.ready("the client", async () => (await disco(1, "members", atNear)).exitCode === 0);
+
+	const refusal = { exitCode: 1, stderr: expect.stringContaining("-bind=ADDRESS") };
+	expect(await disco(1, "join", atNear, "127.0.0.1")).toMatchObject(refusal);
+}, 60_000);
+
 it("keeps the client that it had with 0.9.0, although that has left for its own upgrade", async () => {
 	const [serverDir, clientDir, build] = [temporaryDir(), temporaryDir(), await previousBuild(releases["0.9.0"])];
 	const server = await start(1, serverDir, first, build);

@@ -131,7 +131,8 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		reconnectTimeoutMs: config.gossip.reconnectTimeoutMs,
 		// Servers are identified by their IDs, so a server keeps running if another agent has its name. A client stops.
 		resolvesNameConflicts: !config.server,
-		findRejectionReason: (node) => checkNetwork(node) ?? findRejectionReason(node, config, self),
+		checkNetwork,
+		findRejectionReason: (node) => findRejectionReason(node, config, self),
 		onEvent,
 		onNameConflict: deps.onNameConflict,
 	});

@@ -63,7 +63,8 @@ export async function openWanPool(
 		settings: swimSettings("wan", config),
 		reconnectTimeoutMs: config.gossip.wanReconnectTimeoutMs,
 		resolvesNameConflicts: false,
-		findRejectionReason: (node) => checkNetwork(node) ?? findRejectionReason(node),
+		checkNetwork,
+		findRejectionReason,
 		onEvent: (event) => {
 			if ("member" in event) deps.onWanChange();
 		},
