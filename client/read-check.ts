@@ -139,8 +139,8 @@ export function createReadCheck(client: Client, { hasToken, clock }: ReadCheckOp
 	}
 
 	/**
-	 * Fails if ACLs have removed entries from a result. Agents do not report that to callers without a token, so these
-	 * need the `permissions` for everything that the result could contain.
+	 * Fails if ACLs have removed entries from a result. Callers without a token are told only about `deny` rules for
+	 * keys, so they need the `permissions` for everything that the result could contain.
 	 */
 	async function requireComplete(result: Filtering, permissions: readonly ReadPermission[]): Promise<void> {
 		const isFiltered = result.filteredByAcls === true;
@@ -153,7 +153,9 @@ export function createReadCheck(client: Client, { hasToken, clock }: ReadCheckOp
 		const names = permissions.map(({ resource }) => `'${resource}:read'`).join(" or ");
 		throw new DiscoError(
 			"READ_DENIED",
-			`the token lacks permission ${names} on some of the entries; change its policies, or use another token`,
+			hasToken
+				? `the token lacks permission ${names} on some of the entries; change its policies, or use another token`
+				: `requests without a token lack permission ${names} on some of the entries; set CONSUL_HTTP_TOKEN_FILE`,
 		);
 	}
 

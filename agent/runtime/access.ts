@@ -130,6 +130,7 @@ function guardedAccess(
 			state: store,
 			filters: responseFilters,
 			keyListPolicy: acl.keyListPolicy,
+			compat: config.compat,
 		}),
 		requireEvent: async (token, name) => requireEvent(await permissions.getPermissions(token), name),
 	};

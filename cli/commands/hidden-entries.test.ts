@@ -149,6 +149,16 @@ it("exports without a token only what anonymous callers may read completely", as
 	expect(await disco("kv export disco")).toMatchObject({ code: 0, stdout: expect.stringContaining("options/home") });
 });
 
+it.each(["deny", "allow"])("notices a deny rule below the prefix without a token (default: %s)", async (policy) => {
+	const { disco, allowAnonymous } = await openCluster(policy);
+	await allowAnonymous('key_prefix "" { policy = "write" }\nkey_prefix "app/secret/" { policy = "deny" }');
+
+	for (const line of ["kv export", "kv export app/", "kv diff app/ app/", "kv mv -recurse app/ new/"])
+		expect(await disco(line), line).toEqual(denial("key:read"));
+	expect(await disco("kv export disco/")).toMatchObject({ code: 0, stderr: "" });
+	expect(await disco("kv export app/", "", { DISCO_COMPAT: "1" })).toMatchObject({ code: 0, stderr: "" });
+});
+
 it("tells a watch's command that the last entry is gone, although the token may read only that one", async () => {
 	const { direct, disco, tokenWith } = await openCluster();
 	const token = await tokenWith('key "app/secret/b" { policy = "read" }');

@@ -30,6 +30,8 @@ export interface Authorizer {
 	allows(permission: Permission, name: string): boolean;
 	/** Returns whether all keys that begin with `prefix` may be deleted, including keys that do not exist yet. */
 	allowsTree(prefix: string): boolean;
+	/** Returns whether a `deny` rule can hide keys that begin with `prefix`. An authorizer without rules lacks this. */
+	deniesInTree?(prefix: string): boolean;
 }
 
 /** Allows everything. Used while ACLs are disabled. */

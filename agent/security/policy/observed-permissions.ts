@@ -92,6 +92,10 @@ class ObservedPermissions implements Permissions {
 		return this.#permissions.allowsEvery(permission) && this.allows(permission, "");
 	}
 
+	deniesInTree(prefix: string): boolean {
+		return this.#permissions.deniesInTree(prefix);
+	}
+
 	protected record(need: Need): void {
 		this.#uses.record(this.#accessorId, need);
 	}
@@ -124,6 +128,10 @@ class CountedPermissions extends ObservedPermissions {
 	override allowsTree(prefix: string): boolean {
 		if (!super.allowsTree(prefix)) this.record({ permission: "tree", name: prefix });
 		return true;
+	}
+
+	override deniesInTree(): boolean {
+		return false;
 	}
 
 	override allowsEvery(permission: Permission): boolean {

@@ -21,6 +21,7 @@ export interface Permissions extends Authorizer {
 	findTooNarrow(resource: Resource, name: string): Decision | undefined;
 	/** Returns whether the permission applies to all names, including those that do not exist yet. */
 	allowsEvery(permission: Permission): boolean;
+	deniesInTree(prefix: string): boolean;
 	/** Returns the decisions that apply to deleting a tree of keys. */
 	findTree(prefix: string): TreeDecisions;
 }
@@ -98,6 +99,11 @@ class CompiledPermissions implements Permissions {
 
 	findTooNarrow(resource: Resource, name: string): Decision | undefined {
 		return this.#tables[resource].findTooNarrow(name);
+	}
+
+	deniesInTree(prefix: string): boolean {
+		const { base, weaker } = this.findTree(prefix);
+		return base?.level === "deny" || weaker.some(({ level }) => level === "deny");
 	}
 
 	findTree(prefix: string): TreeDecisions {

@@ -1,6 +1,8 @@
 // The rules of `kv-rules.ts` without a server. `kv-rules.test.ts` tests them together with one.
 import { expect, test } from "vitest";
+import { compilePermissions, createPermissionsObserver, parsePolicy } from "../../policy/index.ts";
 import { kvRules } from "./kv-rules.ts";
+import { Requester } from "./requester.ts";
 import { neededBy, requesterWith, runStep } from "./testing/rule-steps.ts";
 
 const withListPolicy = { keyListPolicy: true };
@@ -28,6 +30,25 @@ test.each([
 ] as const)("%s hides unreadable keys", async (method, toItems) => {
 	const shown = await runStep(kvRules[method], "redact", reader(), { value: toItems(names) });
 	expect(shown).toEqual({ value: toItems(readable), filteredByAcls: true });
+});
+
+test.each([
+	["a/", names, "without a token", true],
+	["a/", readable, "without a token", true],
+	["a/secret/x", [], "without a token", true],
+	["a/b/", ["a/b/1"], "without a token", undefined],
+	["a/", readable, "with a token", undefined],
+	["a/", names, "with -compat", undefined],
+	["a/", names, "in a dry run", undefined],
+])("a deny rule marks the list %s of %j %s: %s", async (prefix, keys, how, mark) => {
+	const rules = 'key_prefix "a/secret/" { policy = "deny" } key_prefix "a/b/" { policy = "read" }';
+	const observe = createPermissionsObserver({ record: () => {} } as never, how === "in a dry run");
+	const found = observe({ accessorId: "a", permissions: compilePermissions([parsePolicy(rules, "")], "allow") });
+	const requester = new Requester(found, how === "with a token", { compat: how === "with -compat" } as never);
+
+	const shown = await runStep(kvRules.list, "redact", requester, { value: records(keys) }, prefix);
+	const visible = keys.filter((key) => how === "in a dry run" || readable.includes(key));
+	expect(shown).toEqual({ value: records(visible), filteredByAcls: mark });
 });
 
 test("a list of names reveals no directory that has only unreadable keys", async () => {

@@ -11,6 +11,8 @@ export interface RuleDependencies {
 	readonly filters: ResultFilters;
 	/** Whether listing keys needs `key:list` on the prefix (`acl.enable_key_list_policy`). */
 	readonly keyListPolicy: boolean;
+	/** Whether to behave like Consul, which never marks a list as filtered for a caller without a token. */
+	readonly compat?: boolean;
 	/**
 	 * Returns the permissions of the requester's token. In a dry run, it returns the permissions that are being tested
 	 * instead.
@@ -24,7 +26,7 @@ export interface RuleDependencies {
 export class Requester implements TokenPermissions {
 	readonly accessorId: string;
 	readonly permissions: TokenPermissions["permissions"];
-	/** Whether the request has a token. Anonymous requests are not told that results were filtered out. */
+	/** Whether the request has a token. Anonymous requests are not told whether hidden entries exist. */
 	readonly hasToken: boolean;
 	readonly deps: RuleDependencies;
 
