@@ -123,7 +123,8 @@ export function createReadCheck(client: Client, { hasToken, clock }: ReadCheckOp
 			return result;
 		}
 
-		const reason = await findDenialReason(requirements, history, result.filteredByAcls === true, options);
+		// Without a token, the mark follows from the rules, so it does not mean that an entry has been hidden.
+		const reason = await findDenialReason(requirements, history, hasToken && result.filteredByAcls === true, options);
 		const { wasDenied = false } = history;
 		history.wasDenied = reason !== undefined;
 		if (reason !== undefined) throw new DiscoError("READ_DENIED", reason);

@@ -159,6 +159,12 @@ it.each(["deny", "allow"])("notices a deny rule below the prefix without a token
 	expect(await disco("kv export app/", "", { DISCO_COMPAT: "1" })).toMatchObject({ code: 0, stderr: "" });
 });
 
+it("exports a readable directory without a token and a final slash, although all else is denied", async () => {
+	const { disco, allowAnonymous } = await openCluster();
+	await allowAnonymous('key_prefix "" { policy = "deny" }\nkey_prefix "app/" { policy = "read" }');
+	expect(await disco("kv export app")).toMatchObject({ code: 0, stderr: "" });
+});
+
 it("tells a watch's command that the last entry is gone, although the token may read only that one", async () => {
 	const { direct, disco, tokenWith } = await openCluster();
 	const token = await tokenWith('key "app/secret/b" { policy = "read" }');

@@ -103,7 +103,9 @@ class CompiledPermissions implements Permissions {
 
 	deniesInTree(prefix: string): boolean {
 		const { base, weaker } = this.findTree(prefix);
-		return base?.level === "deny" || weaker.some(({ level }) => level === "deny");
+		// `app` means the directory `app/`, which may be the exception from a wider rule.
+		const isCovered = base?.level === "deny" && this.#tables.key.longestPrefix(`${prefix}/`)?.level === "deny";
+		return isCovered || weaker.some(({ level }) => level === "deny");
 	}
 
 	findTree(prefix: string): TreeDecisions {
