@@ -553,8 +553,9 @@ export class Driver {
 	problem(): string | undefined {
 		if (!this.#state.isDue && this.#findTrouble()?.kind === "down") return "HAProxy does not reply on its socket";
 
+		// With `grace`, a replaced process goes on listening on purpose.
 		const [rival] = this.#connections.flatMap(({ replaced }) => replaced.rival ?? []);
-		if (rival !== undefined)
+		if (rival !== undefined && !/^[ \t]*grace\s/m.test(this.#disk.file.structure))
 			return `a second HAProxy has taken the socket, and process ${rival} still serves its old servers; stop both, and start HAProxy once`;
 
 		const lacksServers = this.hasBlock ? !isApplied([this.status()]) : this.#state.trouble?.kind === "differs";

@@ -37,6 +37,7 @@ export class Machine {
 	/** How commands behave now. */
 	mode: Mode = "ok";
 	runs = 0;
+	#boots = 0;
 	readonly #clock: Clock;
 	readonly #say: (text: string) => void;
 	#haproxy: { readonly model: Model; readonly startedAtMs: number } | undefined;
@@ -55,8 +56,9 @@ export class Machine {
 		if (mode === "shortage") throw shortage();
 
 		this.runs++;
-		const files = this.#read(program);
+		const [files, boots] = [this.#read(program), this.#boots];
 		await pause({ slow: 5_000, hang: 30_000 }[mode as string] ?? 50, this.#clock);
+		if (boots !== this.#boots) throw new DiscoError("COMMAND_INTERRUPTED", "ended by a reboot");
 		this.#say(`${program}: ${mode} with ${JSON.stringify([...files.values()])}`);
 		if (mode === "hang") throw new DiscoError("COMMAND_TIMEOUT", "timeout");
 		if (mode !== "fail" && this.start(program, files)) return;
@@ -89,6 +91,12 @@ export class Machine {
 		this.programs.set(program, files);
 		if (this.setup.haproxy !== undefined) this.#startHaproxy(text ?? "");
 		return true;
+	}
+
+	/** Ends all programs and commands. */
+	reboot(): void {
+		this.#boots++;
+		for (const program of this.programs.keys()) this.stop(program);
 	}
 
 	stop(program: string): void {

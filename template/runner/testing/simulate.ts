@@ -157,13 +157,13 @@ class World {
 		else this.#machine.start(program);
 	}
 
-	#restartTool(stopsPrograms: boolean): void {
+	#restartTool(isReboot: boolean): void {
 		// Two runs that were killed in their command use up its attempts.
 		this.#mayGiveUp ||= [...this.#machine.marks.values()].some(({ used }) => used > 0);
 		this.#lacksFallback ||=
 			this.#machine.marks.size > 0 || this.#machine.files.size < this.#machine.setup.templates.length;
 		this.#tool.kill();
-		if (stopsPrograms) for (const program of this.#programs) this.#machine.stop(program);
+		if (isReboot) this.#machine.reboot();
 		this.#tool = this.#startTool();
 	}
 
