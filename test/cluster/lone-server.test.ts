@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { temporaryDir } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
 import { launchAgent, program } from "../support/agent-process.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { previousBuild, releases } from "./previous-build.ts";
@@ -62,9 +63,10 @@ it("works alone on loopback, and accepts another machine only with -bind", async
 
 it("tells an agent on its own machine that the join is refused", async () => {
 	await start(1, temporaryDir(), first);
-	const args = ["-node=near", `-data-dir=${temporaryDir()}`, "-bind=127.0.1.2", "-client=127.0.1.2"];
+	const host = newHost();
+	const args = ["-node=near", `-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`];
 	const near = launchAgent(args, { inside: networks.inside(1), dir: temporaryDir(), until: "test" });
-	const atNear = "-http-addr=127.0.1.2:8500";
+	const atNear = `-http-addr=${host}:8500`;
 	await near.ready("the client", async () => (await disco(1, "members", atNear)).exitCode === 0);
 
 	const refusal = { exitCode: 1, stderr: expect.stringContaining("-bind=ADDRESS") };
