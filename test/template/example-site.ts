@@ -69,7 +69,8 @@ export function prepareExampleSite(
 
 	onTestFinished(async () => {
 		await Promise.all(tools.map((tool) => tool.stop()));
-		for (const pid of processes()) signalProcess(pid, "SIGKILL");
+		// A master that is killed after its worker can have started another one.
+		for (let round = 0; round < 2; round++) for (const pid of processes()) signalProcess(pid, "SIGKILL");
 		for (const application of applications) application.kill();
 		await agent.client.catalog.deregister({ Node: host });
 		rmSync(root, { recursive: true, force: true });
