@@ -28,6 +28,7 @@ function prepare(onPause = () => {}) {
 
 const refusal = { code: "DESTINATION_IN_USE", message: expect.stringContaining(`(process ${process.pid})`) };
 
+// Destinations are claimed only on Linux.
 describe.runIf(process.platform === "linux")("claims", () => {
 	test("a second tool is refused, also by another path, and keeps only the claims that it had", async () => {
 		const { dir, first, second, files } = prepare();
