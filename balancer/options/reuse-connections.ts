@@ -1,10 +1,7 @@
 import type { RouteOption } from "./option.ts";
 import { parseOnOff } from "./values.ts";
 
-/**
- * The template lines for this option are in proxy/unsafe-methods.ctmpl. nginx needs none, because it always reuses
- * connections.
- */
+/** The template lines for this option are in proxy/unsafe-methods.ctmpl and proxy/nginx.ctmpl. */
 export const reuseConnections: RouteOption<true> = {
 	label: "REUSE_CONNECTIONS",
 	example: "true",

@@ -1,9 +1,12 @@
 import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { cpus } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { startShop } from "./order-shop.ts";
 import {
 	type Application,
 	newDir,
@@ -47,6 +50,10 @@ beforeAll(async () => {
 	await register(client, "admin", b, { route: "http://admin.internal" });
 
 	const args = ["-kind=nginx", `-trusted-proxies=${proxy}`, "-access-log", `-certificates=${dir.path}/certificates`];
+	mkdirSync(join(dir.path, "partials"));
+	writeFileSync(join(dir.path, "partials/nested.tpl"), "location ~ [.]bak$ { return 410; }\n");
+	await register(client, "nested", b, { route: `${site}/nested`, route_use: "nested" });
+	args.push(`-partials=${dir.path}/partials`);
 	balancer = await startBalancer({ host, agent: httpAddress, dataDir: join(dir.path, "data"), ca, args });
 	await register(client, "v2", c, { route: `${site}/api/v2,*.apps.example.com` });
 	await balancer.until(`${site}/api/v2`, "c");
@@ -132,4 +139,40 @@ test("passes labels on as text, and refuses wrong ones and options that nginx la
 	expect((await balancer.report("shop.example.com/sticky", "sticky")).Problems).toEqual([
 		expect.stringMatching(/^sticky@\S+: ROUTE_STICKY needs HAProxy, but the balancer is nginx$/),
 	]);
+});
+
+test("applies a route's options to a PUT, which has its own location", async () => {
+	const put = (path: string) => balancer.ask(site + path, { method: "PUT", body: "x".repeat(200_000) });
+
+	expect((await put("/api/users?x")).echo).toMatchObject({ url: "/users?x", headers: { "content-length": "200000" } });
+	expect(await put("/a%2Fb//c")).toMatchObject({ headers: { "x-note": value }, echo: { url: "/a%2Fb//c" } });
+	expect((await balancer.ask(`${site}/admin`, { method: "PUT" })).status).toBe(403);
+	expect((await balancer.ask(`${site}/secret`, { method: "PUT" })).status).toBe(404);
+});
+
+test("accepts a partial with a location, which a named location cannot have", async () => {
+	await balancer.until(`${site}/nested`, "b", { method: "PUT" });
+	expect((await balancer.ask(`${site}/nested/old.bak`)).status).toBe(410);
+});
+
+test("reuses connections only with ROUTE_REUSE_CONNECTIONS, and shows the error page after a PUT", async () => {
+	const shop = await startShop(host);
+	onTestFinished(() => shop.close());
+	await register(agent.client, "orders", shop, {
+		route: "http://plain.example.com",
+		route_2: "http://busy.example.com",
+		route_2_reuse_connections: "true",
+	});
+
+	async function reuses(name: string): Promise<boolean> {
+		await balancer.until(`http://${name}.example.com/`, 200);
+		shop.arrivals.length = 0;
+		// Each worker has its own connections.
+		for (const _ of [...cpus(), 0]) await balancer.ask(`http://${name}.example.com/`, { method: "POST" });
+		return shop.arrivals.some(({ isReused }) => isReused);
+	}
+	expect([await reuses("plain"), await reuses("busy")]).toEqual([false, true]);
+
+	const reply = await balancer.ask("http://plain.example.com/die", { method: "PUT", body: "x" });
+	expect(reply).toMatchObject({ status: 502, text: expect.stringContaining("This site could not respond") });
 });

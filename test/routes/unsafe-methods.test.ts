@@ -24,7 +24,7 @@ type Name = keyof typeof labels;
 
 describe.each(routeHaproxies().map((program) => ({ program, title: basename(program) })))("$title", ({ program }) => {
 	const [host, dir] = [newHost(), newDir()];
-	const opensNewConnections = program.includes("haproxy-3");
+	const hasSeparatePools = program.includes("haproxy-3");
 	const shops = {} as Record<Name, Awaited<ReturnType<typeof startShop>>>;
 	let agent: DevAgent;
 	let balancer: TestBalancer;
@@ -114,12 +114,12 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 		expect(await http1("slow")("POST", "/hang")).toBe(504);
 	});
 
-	test("only unsafe methods get a new connection", async () => {
+	test("unsafe methods get a new connection, and from 3.0 on only they", async () => {
 		const methods = ["GET", "GET", "POST", "POST", "DELETE", "GET", "OPTIONS", "HEAD"];
 		const reused = await detectReuse("plain", http1("plain"), methods);
 
-		expect(reused.slice(2, 5)).toEqual(Array(3).fill(!opensNewConnections));
-		expect(reused.slice(5)).toEqual([true, true, true]);
+		expect(reused.slice(2, 5)).toEqual([false, false, false]);
+		expect(reused.slice(5)).toEqual(Array(3).fill(hasSeparatePools));
 	});
 
 	test.each(["busy", "h2c"] as const)("the route %s keeps its connections", async (name) => {

@@ -55,6 +55,11 @@ export function routeHaproxies(): readonly string[] {
 	return programs.filter((_, at) => at === 0 || at === programs.length - 1);
 }
 
+/** Returns Debian's nginx and the newest one, unless this run repeats a file for other HAProxy versions. */
+export function routeNginxes(): readonly string[] {
+	return testsHaproxiesBetween || testsNewestHaproxy ? [] : ["nginx", "nginx-newest"].map(programPath);
+}
+
 /** Returns the flags of `disco-template balancer` that select each of `routeHaproxies`, and nginx. */
 export function routeBalancerFlags(): readonly string[] {
 	const flags = routeHaproxies().map((program) => `-program=${program}`);

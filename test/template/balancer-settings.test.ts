@@ -8,7 +8,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-// Uses the real programs to test that no HAProxy or nginx file in examples/ harms the applications behind it.
+// Tests the names, retries and timeouts of the examples' proxies. test/proxies/shipped.test.ts covers writes and headers.
 
 const { path, file, content } = useDir();
 const network = newNetwork();
@@ -157,26 +157,14 @@ test.each([
 	const text = await renderExample(example, host);
 	const balancer = await startBalancer(example, text, host);
 
-	const forged = { "x-forwarded-for": "203.0.113.9", "x-forwarded-proto": "https" };
-	expect(JSON.parse((await ask(host, "GET", "/", forged)).text)).toMatchObject({
-		"x-forwarded-for": expect.stringMatching(/^127\.[\d.]+$/),
-		"x-forwarded-proto": "http",
-	});
-
-	for (const name of ["X_Forwarded_For", "X-Forwarded_Proto", "x.forwarded-for", "x_forwarded_host", "X-Real_IP"])
-		expect((await ask(host, "GET", "/", { [name]: "forged" })).text, name).not.toContain("forged");
-
 	for (const name of names ?? []) expect((await ask(host, "GET", "/", { host: name })).status, name).toBe(200);
 	for (const name of names === undefined ? [] : ["web.example.com", "web.localhost.example.com", "consul.localhost"]) {
 		expect((await ask(host, "GET", "/", { host: name })).status, name).toBe(404);
 	}
 
-	for (const method of ["POST", "PUT", "DELETE", "PATCH", "GET"]) {
-		received.length = 0;
-		expect((await ask(host, method, "/abort")).status).toBe(502);
-		if (method === "GET") expect(received.length).toBeGreaterThan(1);
-		else expect(received).toEqual([`${method} /abort amount=5`]);
-	}
+	received.length = 0;
+	expect((await ask(host, "GET", "/abort")).status).toBe(502);
+	expect(received.length).toBeGreaterThan(1);
 
 	// Only this part uses short timeouts, because ordinary requests can hit them on a busy machine.
 	await balancer.stop();

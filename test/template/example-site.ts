@@ -27,7 +27,7 @@ const program = resolve("dist/disco-template.js");
 export const readmeWords = ["-template", "haproxy.ctmpl:haproxy.cfg", "-exec", "reload"];
 
 /** Runs a command as `nobody`, who may still read the tools in root's home directory. */
-const asOrdinaryUser =
+export const asOrdinaryUser =
 	"setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=+dac_read_search --ambient-caps=+dac_read_search";
 
 /**

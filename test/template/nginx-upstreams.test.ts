@@ -201,6 +201,6 @@ test("the script fails if nginx refuses the configuration, also if only a port i
 });
 
 test("the manual shows the example's template", () => {
-	const [, line = ""] = readFileSync(`${example}/upstreams.ctmpl`, "utf8").split("\n");
+	const line = readFileSync(`${example}/upstreams.ctmpl`, "utf8").trim().split("\n").at(-1);
 	expect(readFileSync("docs/topics/templates.md", "utf8")).toContain(`\`\`\`text\n${line}\n\`\`\``);
 });
