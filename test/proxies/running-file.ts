@@ -9,16 +9,16 @@ import { asOrdinaryUser } from "../template/example-site.ts";
 import type { ShippedFile } from "./shipped-files.ts";
 
 /**
- * Prepares a directory for a proxy on port 8080, until the end of the test. Returns a function that starts or reloads it
- * with a text, through the shipped script.
+ * Prepares a directory for a proxy on port 8080, until the end of the test. Returns a function that starts or reloads
+ * it with a text, through the shipped script, as an ordinary user.
  */
-export function prepareProxy(proxy: ShippedFile["proxy"], program: string, { isOrdinaryUser = true } = {}) {
+export function prepareProxy(proxy: ShippedFile["proxy"], program: string, launcher = asOrdinaryUser) {
 	const { path, write } = scratchDir();
 	cpSync(`examples/${proxy}/reload`, path("reload"));
 	mkdirSync(path("bin"));
 	symlinkSync(program, path(`bin/${proxy}`));
 	chmodSync(path(), 0o755);
-	if (isOrdinaryUser) chownSync(path(), 65_534, 65_534);
+	chownSync(path(), 65_534, 65_534);
 
 	const processes = () => findProcesses(proxy, path());
 	onTestFinished(() => {
@@ -29,7 +29,7 @@ export function prepareProxy(proxy: ShippedFile["proxy"], program: string, { isO
 	return async (text: string): Promise<void> => {
 		write(proxy === "nginx" ? "nginx.conf" : "haproxy.cfg", text);
 		const env = { PATH: [path("bin"), process.env["PATH"]].join(delimiter) };
-		await succeed("sh", ["-c", `${isOrdinaryUser ? asOrdinaryUser : ""} ./reload`], { cwd: path(), env });
+		await succeed("sh", ["-c", `${launcher} ./reload`], { cwd: path(), env });
 
 		// A replaced HAProxy acts on its signal a moment after the script has ended.
 		if (proxy === "haproxy") await eventually("one listener", () => listeningAmong(processes(), 8080).length === 1);

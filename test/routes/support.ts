@@ -154,6 +154,8 @@ export interface BalancerOptions {
 	readonly agent: string;
 	readonly dataDir: string;
 	readonly args?: readonly string[];
+	/** A command that runs the balancer in its own process, such as `setpriv`. */
+	readonly launcher?: readonly string[];
 	readonly env?: Readonly<Record<string, string>>;
 	/** The containers on its machine, as disco-edge would send them. */
 	readonly containers?: ContainerFeed;
@@ -174,9 +176,10 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 	const httpsPort = options.httpsPort ?? (await freePort(host));
 	const http = `${host}:${await freePort(host)}`;
 	const words = [`-data-dir=${dataDir}`, `-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`];
+	const [program = "", ...start] = [...(options.launcher ?? []), process.execPath, templateProgram];
 	const running = background(
-		process.execPath,
-		[templateProgram, "balancer", ...words, `-consul-addr=${agent}`, `-http=${http}`, ...args],
+		program,
+		[...start, "balancer", ...words, `-consul-addr=${agent}`, `-http=${http}`, ...args],
 		containers === undefined ? { env } : { env: { ...env, [edgeContainersVariable]: "true" }, ipc: true },
 	);
 	containers?.connect(running.child, (message) => running.child.connected && running.child.send(message));

@@ -71,15 +71,16 @@ export function findHaproxies(dir: string): readonly number[] {
 	return findProcesses("haproxy", dir);
 }
 
-/** Returns the processes of a program that run in a directory or below it. */
+/** Returns the processes of a program that run in a directory or below it, or whose arguments name a file there. */
 export function findProcesses(program: string, dir: string): readonly number[] {
 	return readdirSync("/proc")
 		.map(Number)
 		.filter((pid) => {
 			try {
 				return (
-					`${readlinkSync(`/proc/${pid}/cwd`)}/`.startsWith(`${dir}/`) &&
-					readFileSync(`/proc/${pid}/comm`, "utf8").includes(program)
+					readFileSync(`/proc/${pid}/comm`, "utf8").includes(program) &&
+					(`${readlinkSync(`/proc/${pid}/cwd`)}/`.startsWith(`${dir}/`) ||
+						readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(`\0${dir}/`))
 				);
 			} catch (error) {
 				// It is not a process, has ended, or belongs to another user.

@@ -8,7 +8,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-// Tests the names, retries and timeouts of the examples' proxies. test/proxies/shipped.test.ts covers writes and headers.
+// Tests the names, retries and timeouts of the examples. test/proxies/shipped.test.ts covers writes and headers.
 
 const { path, file, content } = useDir();
 const network = newNetwork();

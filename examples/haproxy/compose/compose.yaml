@@ -15,6 +15,8 @@ services:
     # This directory is empty at each start, so HAProxy never starts from an outdated haproxy.cfg.
     tmpfs: ["/run/haproxy:uid=99,gid=99,mode=700"]
     working_dir: /run/haproxy
+    environment:
+      HAPROXY_SOCKET_DIR: /run/haproxy
     entrypoint: [/opt/disco/node, /opt/disco/dist/disco-template.js]
     command:
       - -consul-token-file=/run/secrets/token
