@@ -79,8 +79,8 @@ it.each([true, false])("the change of a file with secrets (%s) is not reported t
 });
 
 it.skipIf(process.platform === "win32").each([
-	["", true, 0o600],
-	[`group = "${process.getgid?.()}"`, true, 0o640],
+	["", true, 0o640],
+	['perms = "0600"', true, 0o600],
 	['perms = "0644"', true, 0o644],
 	["", false, 0o644],
 ])("a new file with the settings '%s' and secrets (%s) gets the mode %d", async (settings, isSecret, mode) => {

@@ -286,8 +286,8 @@ it("lets no secret leave by another way than its file and its child", async () =
 		expect(text, name).toMatch(/\w/);
 		expect(text, name).not.toMatch(new RegExp(`${marker}|${rootToken}|PRIVATE KEY`));
 	}
-	expect(statSync(path("good")).mode & 0o777).toBe(0o600);
-	expect(outputs.templateLog?.match(/good contains secrets, so other users cannot read it/g)).toHaveLength(1);
+	expect(statSync(path("good")).mode & 0o777).toBe(0o640);
+	expect(outputs.templateLog?.match(/good contains secrets, so only its owner and group can read it/g)).toHaveLength(1);
 	expect(outputs.cache).toContain("blue");
 	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(`+blue ${marker}-new`);
 });
