@@ -23,7 +23,7 @@ export { commandRefusedError, mapText, RuntimeMap } from "./map.ts";
 export { createNodeAccess } from "./node-access.ts";
 export { parseServers } from "./parse-replies.ts";
 export type { AppliedChange } from "./published-backend.ts";
-export { extractStructure, sectionText, splitFile } from "./section.ts";
+export { endLastSection, extractStructure, sectionText, splitFile } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
 export type { Destination, PlannedReload, PreparedWrite } from "./settings.ts";

@@ -79,6 +79,12 @@ function formatServerLine(server: Server, options: string, freeSlotWeight: numbe
 		.join(" ");
 }
 
+/** Ends the last line if the servers are a file's last text, because HAProxy takes such a file for a truncated one. */
+export function endLastSection(text: string): string {
+	const lastMarkerAt = text.endsWith("\n") ? -1 : text.lastIndexOf(endMarker(""));
+	return lastMarkerAt >= 0 && /^.*(?:\n\tserver .*)*$/.test(text.slice(lastMarkerAt)) ? `${text}\n` : text;
+}
+
 function endMarker(backend: string): string {
 	return `${markerPrefix}end of ${backend}`;
 }

@@ -2,6 +2,7 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { showInvisible } from "../../lib/text/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { preloadFunctions } from "../functions/index.ts";
+import { endLastSection } from "../haproxy/index.ts";
 import { addFieldAdvice } from "../render/field-advice.ts";
 import { forEachTemplate } from "../render/for-each.ts";
 import { loadGoTemplate } from "../render/go-template.ts";
@@ -57,7 +58,7 @@ async function parseTemplate(config: TemplateConfig, deps: RenderingDependencies
 
 	const { name, text, recorder, render } = renderer;
 	const execute: Template["execute"] = async (lookup, pacer) => {
-		const rendering = await recorder.render(lookup, () => render(null, pacer));
+		const rendering = await recorder.render(lookup, async () => endLastSection(await render(null, pacer)));
 		return deps.completeServers?.(rendering, lookup, name, config.destination) ?? rendering;
 	};
 	return { name, text, execute };
