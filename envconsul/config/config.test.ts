@@ -157,3 +157,14 @@ test("a JSON file may have trailing commas", () => {
 	const path = file("commas.json", '{"prefix": [{"path": "a,]",},], "upcase": true,\n}');
 	expect(readConfigFiles([path])).toEqual([{ prefix: [{ path: "a,]" }], upcase: true }]);
 });
+
+test.each([
+	[{ command: ["uwsgi", "--master"] }, "SIGINT"],
+	[{ command: ["exec /opt/venv/bin/uwsgi --ini app.ini"] }, "SIGINT"],
+	[{ command: ["uwsgi_python311", "app.ini"] }, "SIGINT"],
+	[{ command: ["uwsgi", "--die-on-term"], kill_signal: "SIGTERM" }, "SIGTERM"],
+	[{ command: ["/opt/uwsgi/gunicorn", "uwsgi"] }, "SIGTERM"],
+	[{ command: ["uwsgi_exporter"] }, "SIGTERM"],
+])("the command %j is stopped with %s", (exec, signal) => {
+	expect(decide({ prefix: [{ path: "a" }], exec }).command?.killSignal).toBe(signal);
+});

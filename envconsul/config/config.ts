@@ -3,6 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../../lib/log/index.ts";
 import { type SyslogConfig, syslogConfig } from "../../lib/log/syslog.ts";
 import { expandHome } from "../../lib/node/config-paths.ts";
+import { toInvocation } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { isNoSignal } from "../../lib/process/signal-name.ts";
 import type { VaultConfig } from "../../lib/secrets/settings.ts";
@@ -344,11 +345,17 @@ function parseCommand(layer: Layer, isOptional: boolean, compat: boolean): Comma
 
 	return {
 		words,
-		killSignal: optionalSignal(exec.kill_signal ?? (compat ? "SIGINT" : "SIGTERM"), "exec.kill_signal"),
+		killSignal: optionalSignal(exec.kill_signal ?? (compat ? "SIGINT" : defaultKillSignal(words)), "exec.kill_signal"),
 		isKillSignalDefault: exec.kill_signal === undefined,
 		killTimeoutMs: exec.kill_timeout ?? killTimeoutMsDefault,
 		splayMs: exec.splay ?? layer.splay ?? 0,
 	};
+}
+
+/** uWSGI takes SIGTERM for a reload, after which it still has its old variables. */
+function defaultKillSignal(words: readonly string[]): NodeJS.Signals {
+	const { program } = toInvocation(words.length === 1 ? { text: words[0] ?? "" } : { argv: words });
+	return /(?:^|\/)(?:py)?uwsgi(?:-core|_python\d*)?$/.test(program) ? "SIGINT" : "SIGTERM";
 }
 
 function optionalSignal(text: string, keyName: string): NodeJS.Signals | undefined {

@@ -57,3 +57,41 @@ test("an empty source at the start does not replace a file's values", () => {
 	expect(resolver.resolve(sessionWith([], false), { ...configWith(false), file })).toBeUndefined();
 	expect(resolver.refusal).toContain(file.path);
 });
+
+/** Resolves a command line whose prefixes and keys are all empty, except the prefix `full`. */
+function resolveEmpty(line: string) {
+	const words = [...line.split(" "), "env"];
+	const [once, compat] = [words.includes("-once"), words.includes("-compat")];
+	const config = buildConfig(parseCommandLine(words, compat).layer, { environment: {}, client: {}, once, compat });
+	const pairs = [{ key: "full/A", value: Buffer.from("v"), modifyIndex: 1 }];
+	const responses = config.sources.map(
+		(source) => ({ kind: source.kind, source, pairs: source.id.includes("full") ? pairs : [] }) as SourceResponse,
+	);
+
+	const resolver = new VariableResolver(new Map([["HOME", "/h"]]), silentLogger);
+	const desired = resolver.resolve({ ...sessionWith([], compat), responses: () => responses }, config);
+	return { starts: desired !== undefined, refusal: resolver.refusal, warning: resolver.warning };
+}
+
+test.each([
+	["-prefix app", '"disco kv put app/NAME VALUE", or use -optional-prefix'],
+	["-optional-prefix more -prefix app@dc2", '"disco kv put -datacenter dc2 app/NAME VALUE"'],
+	["-map A=app/a", '"disco kv put app/a VALUE", or use -default'],
+])("waits if all sources are empty, and fails with -once: %s", (line, advice) => {
+	expect(resolveEmpty(line)).toMatchObject({ starts: false, refusal: expect.stringContaining(advice) });
+	expect(() => resolveEmpty(`-once ${line}`)).toThrow(advice);
+});
+
+test.each(["-prefix full -prefix app", "-prefix app -default A=1"])("starts with a warning: %s", (line) => {
+	expect(resolveEmpty(line)).toEqual({ starts: true, warning: expect.stringContaining("no keys under app/") });
+});
+
+test.each([
+	"-optional-prefix app",
+	"-prefix full -optional-prefix app",
+	"-prefix full -map B=app/b",
+	"-map A=app/a -default A=1",
+	"-compat -prefix app",
+])("starts without a warning: %s", (line) => {
+	expect(resolveEmpty(line)).toEqual({ starts: true });
+});

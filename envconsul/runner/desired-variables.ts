@@ -5,7 +5,7 @@ import type { Config } from "../config/config.ts";
 import { readCache } from "../files/cache.ts";
 import { findEndangeredPath, readSavedVariables, type SavedVariables } from "../files/saved-variables.ts";
 import { describeSource } from "../report/announcement.ts";
-import { findUnexpectedlyEmpty } from "../sources/empty-sources.ts";
+import { explainEmptySource, findUnexpectedlyEmpty, hasNoKeys, needsKeys } from "../sources/empty-sources.ts";
 import type { Session } from "../sources/session.ts";
 import { buildVariables, responsesVersion, type SourceResponse, type Variables } from "../variables/environment.ts";
 import type { Source } from "../variables/source.ts";
@@ -55,9 +55,16 @@ export class VariableResolver {
 		return this.#startup?.refusal;
 	}
 
+	/** Names a required prefix that is in use although it has no keys, if there is one. */
+	get warning(): string | undefined {
+		const id = this.#last?.desired.emptySources?.[0];
+		const source = this.#startup?.config.sources.find((each) => each.id === id);
+		return source?.kind === "prefix" ? explainEmptySource(source) : undefined;
+	}
+
 	/**
 	 * Returns the desired variables, or undefined while they are unknown and nothing can stand in for them. With `once`,
-	 * an empty source that would replace saved values fails with `SOURCE_EMPTY` instead of waiting.
+	 * responses that are refused fail with `SOURCE_EMPTY` instead of waiting.
 	 */
 	resolve(session: Session | undefined, config: Config): DesiredVariables | undefined {
 		if (session === undefined) return undefined;
@@ -92,9 +99,10 @@ export class VariableResolver {
 		return this.#build(this.#withoutDefaults(inFile ?? new Map(), config), config).child;
 	}
 
-	/** Returns why the first responses must not be used: a source is empty, and its saved values would be lost. */
+	/** Returns why the first responses must not be used: all are empty, or an empty one would lose its saved values. */
 	#findRefusal(responses: readonly SourceResponse[], desired: DesiredVariables, startup: Startup): string | undefined {
 		const { config } = startup;
+		const lacksSettings = needsKeys(config) && responses.every(hasNoKeys);
 
 		for (const [position, empty] of responses.entries()) {
 			const { id } = empty.source;
@@ -103,12 +111,14 @@ export class VariableResolver {
 			const overriding = buildVariables(responses.slice(position + 1), config.names);
 			const path = findEndangeredPath(this.#saved(startup), desired, { id, overriding }, config);
 			if (path === undefined) continue;
+			if (lacksSettings) return `not replacing the values in ${path}, because ${explainEmptySource(empty.source)}`;
 
 			const option = empty.kind === "prefix" ? "use -optional-prefix or " : "";
 			return `not replacing the values in ${path}, because the agent has no ${describeSource(empty.source)}; check the spelling and the agent's data, or ${option}delete the file if that is intended`;
 		}
 
-		return undefined;
+		const [first] = lacksSettings ? findUnexpectedlyEmpty(responses) : [];
+		return first && `${config.once ? "there are no" : "waiting for"} settings: ${explainEmptySource(first.source)}`;
 	}
 
 	#saved(startup: Startup): SavedVariables {
@@ -234,6 +244,8 @@ function loadCachedVariables(config: Config, logger: Logger): Variables | undefi
 			cachePath,
 			sources.map(({ id }) => id),
 		);
+		// An empty cache would start the command without any settings.
+		if (variables?.size === 0 && needsKeys(config)) return undefined;
 		if (variables !== undefined) logger.warn(`a source is unavailable; using the variables in ${cachePath}`);
 		return variables;
 	} catch (error) {

@@ -112,7 +112,7 @@ class ChildRunner implements Runner {
 			needsUpdate: () => this.#updater.hasNews(),
 			hasFallback: () => this.#latest() !== undefined,
 			problem: () => {
-				const reason = this.#problem() ?? this.#updater.warning;
+				const reason = this.#problem() ?? this.#updater.warning ?? this.#resolver.warning;
 				return reason && secrets.redactor.redact(reason);
 			},
 			onChange: () => this.#updater.wake(),

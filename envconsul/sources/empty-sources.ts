@@ -1,5 +1,8 @@
 import type { ReadResult } from "../../client/index.ts";
+import type { Config } from "../config/config.ts";
+import { describeSource } from "../report/announcement.ts";
 import type { SourceResponse } from "../variables/environment.ts";
+import type { Source } from "../variables/source.ts";
 
 // A prefix without keys is ambiguous. Its keys may have been deleted, but the path may also be misspelled, or the agent
 // may have lost its data. Only a blocking query that wakes up with the keys gone proves a deletion.
@@ -19,6 +22,23 @@ export function findUnexpectedlyEmpty(responses: readonly SourceResponse[]): rea
 	const empty = responses.filter(hasNoKeys);
 	const areAllEmpty = empty.length === responses.length;
 	return empty.filter(({ source }) => (source.kind === "prefix" ? source.optional !== true : areAllEmpty));
+}
+
+/** Returns whether only keys can give the command any settings, and the user has not made all of them optional. */
+export function needsKeys({ sources, defaults, compat }: Pick<Config, "sources" | "defaults" | "compat">): boolean {
+	const hasOnlyKeys = defaults.size === 0 && sources.every(({ kind }) => kind === "prefix" || kind === "key");
+	return !compat && hasOnlyKeys && sources.some((source) => source.kind !== "prefix" || source.optional !== true);
+}
+
+/** Says that a required source is empty, and what to put where. */
+export function explainEmptySource(source: Source): string {
+	const problem = `the agent has no ${describeSource(source)}`;
+	if (source.kind !== "prefix" && source.kind !== "key") return problem;
+
+	const put = source.datacenter === undefined ? "disco kv put" : `disco kv put -datacenter ${source.datacenter}`;
+	return source.kind === "prefix"
+		? `${problem}; check the spelling, add one with "${put} ${source.prefix}NAME VALUE", or use -optional-prefix`
+		: `${problem}; check the spelling, add it with "${put} ${source.key} VALUE", or use -default`;
 }
 
 /** Follows the reads of one source, to find out whether its keys were deleted while they were being watched. */

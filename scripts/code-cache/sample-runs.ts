@@ -56,6 +56,7 @@ const service = {
 export function sampleResponse(target: string): { readonly status: number; readonly text: string } {
 	const [path = ""] = target.split("?");
 	const responses: Readonly<Record<string, unknown>> = {
+		"kv/a/": [{ ...entry, Key: "a/a" }],
 		kv: [entry],
 		"sys/internal/ui/mounts": { data: { path: "secret/", type: "kv", options: { version: "2" } } },
 		"secret/data": { data: { data: { a: "a" }, metadata: { version: 1 } } },

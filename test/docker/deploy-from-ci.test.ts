@@ -71,7 +71,7 @@ it("deploys nothing unless it knows the server and has read the settings", { tim
 	follow(`
 refuses() { if job 1; then exit 1; fi; grep "$1" job1.log; grep 'Not deployed' job1.log; test ! -e job1/shop.env; }
 
-refuses 'shop/ has no keys'
+refuses 'no keys under shop/'
 disco kv put shop/CURRENCY USD
 
 SSH_KNOWN_HOSTS="127.0.0.1 $(cat shop-ci.key.pub)" refuses 'Host key verification failed'

@@ -121,7 +121,7 @@ describe("disco-env", () => {
 
 	test("arguments arrive exactly as given", async () => {
 		const words = ["a b", "", "$HOME", "*", "'\"", "-x", "--prefix=zz", "é\n"];
-		start(["-prefix", "app", ...childWords(...words)]);
+		start(["-optional-prefix", "app", ...childWords(...words)]);
 		expect((await waitForStart(1)).words).toEqual(words);
 	});
 
@@ -172,7 +172,7 @@ describe("disco-env", () => {
 	});
 
 	test("signals are passed on", async () => {
-		const running = start(["-prefix", "app", ...childWords()]);
+		const running = start(["-optional-prefix", "app", ...childWords()]);
 		await waitForStart(1);
 		for (const signal of ["SIGUSR1", "SIGUSR2"] as const) {
 			running.child.kill(signal);
@@ -184,13 +184,13 @@ describe("disco-env", () => {
 	});
 
 	test("the exit code for a child that a signal ended is that of a shell", async () => {
-		const running = start(["-prefix", "app", ...childWords()]);
+		const running = start(["-optional-prefix", "app", ...childWords()]);
 		process.kill((await waitForStart(1)).pid, "SIGKILL");
 		expect(await running.exited).toEqual({ code: 137, signal: null });
 	});
 
 	test("kills a child that does not end, immediately after the second signal", async () => {
-		const running = start(["-prefix", "app", ...childWords("ignore")]);
+		const running = start(["-optional-prefix", "app", ...childWords("ignore")]);
 		const { pid } = await waitForStart(1);
 		running.child.kill("SIGINT");
 		await eventually("the first signal", () => signals().length > 0);
@@ -200,7 +200,7 @@ describe("disco-env", () => {
 	});
 
 	test("starts no new child if it was asked to end while the old one was stopping", async () => {
-		const running = start(["-prefix", "app", ...childWords("ignore")]);
+		const running = start(["-optional-prefix", "app", ...childWords("ignore")]);
 		const { pid } = await waitForStart(1);
 		await consul.client.kv.put("app/a", "1");
 		await eventually("the restart's signal", () => signals().includes("SIGTERM"));
@@ -213,7 +213,7 @@ describe("disco-env", () => {
 
 	test("the processes that a shell has started are stopped too, within the same timeout", async () => {
 		const line = `${process.execPath} ${child} ${report} slow & ${process.execPath} ${child} ${report} ignore & wait`;
-		const running = start(["-prefix", "app", "-exec-kill-timeout", "1s", "-exec", line]);
+		const running = start(["-optional-prefix", "app", "-exec-kill-timeout", "1s", "-exec", line]);
 		await eventually("two children", () => starts().length === 2);
 		running.child.kill("SIGTERM");
 		const { code } = await running.exited;

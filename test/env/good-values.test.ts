@@ -150,9 +150,36 @@ describe("a source without keys", () => {
 	});
 
 	test("does not empty a file that was filled after its last run", async () => {
-		await once("-prefix", "typo", "-file", "app.env");
+		await once(...toFile, "-prefix", "typo");
 		writeFileSync(join(dir, "app.env"), "A=restored\n");
-		expect(await once("-prefix", "typo", "-file", "app.env")).toMatchObject({ exitCode: 14 });
+		expect(await once(...toFile, "-prefix", "typo")).toMatchObject({ exitCode: 14 });
+	});
+
+	test("keeps the command from starting until it has a key, and is a warning next to another source", async () => {
+		const reported = (Summary: string) =>
+			eventually(Summary, async () => {
+				const tools = await (await fetch(`http://${agent.address}/v1/disco/tools`)).text();
+				return tools.includes(Summary);
+			});
+		const program = start("-prefix", "first", "-prefix", "second", "sh", "-c", 'echo "$A" >>runs; exec sleep 600');
+		await logged(program, "disco kv put first/NAME VALUE");
+		await reported("waiting for settings");
+
+		await put("first/A", "1");
+		await eventually("the only start", () => read("runs") === "1\n");
+		await reported("the agent has no keys under second/");
+	});
+
+	test("does not let the command start with a cache that a deletion has emptied", async () => {
+		const cached = ["-prefix", "app", "-cache", "cache"];
+		const program = start(...cached, "sh", "-c", 'echo "$A" >>runs; exec sleep 600');
+		await eventually("the first start", () => read("runs") === "good\n");
+		await agent.client.kv.delete("app/A");
+		await eventually("the restart", () => read("runs") === "good\n\n");
+		await program.stop("SIGINT");
+
+		for (const words of [cached, [...noAgent, ...cached]])
+			expect(await once(...words, "echo", "started")).toMatchObject({ exitCode: 14, stdout: "" });
 	});
 
 	test("lets the command start with the cache", async () => {

@@ -24,6 +24,7 @@ describe("disco-env as process 1", () => {
 	beforeAll(async () => {
 		await bundleDiscoEnv(discoEnv);
 		agent = await startDevAgent(discoWords, newHost());
+		await agent.client.kv.put("app/A", "1");
 	});
 	afterAll(async () => {
 		await agent?.stop();

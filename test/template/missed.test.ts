@@ -149,7 +149,7 @@ test("a start that a template prevents is announced, unless the file has never e
 
 test.each([
 	["disco-template", () => `template { contents = "{{ keyOrDefault \`a\` \`\` }}" destination = "${path("made")}" }`],
-	["disco-env", () => 'prefix { path = "app" }\nexec { command = "sleep 100" }'],
+	["disco-env", () => 'prefix { path = "app" optional = true }\nexec { command = "sleep 100" }'],
 ])(
 	"%s announces a configuration that it refuses, at a start and at a reload",
 	async (name, good) => {

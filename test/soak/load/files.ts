@@ -27,7 +27,7 @@ export class Files implements Load {
 		writeFileSync(template, `${keys}{{range service "${service}"}}{{.Port}}\n{{end}}`);
 		this.programs = [
 			world.program("disco-template", agent, ["disco-template.js", "-template", `${template}:${this.#rendered}`]),
-			world.program("disco-env", agent, ["disco-env.js", "-prefix", prefix, "-file", this.#variables]),
+			world.program("disco-env", agent, ["disco-env.js", "-optional-prefix", prefix, "-file", this.#variables]),
 		];
 		for (const program of this.programs) program.start();
 	}
