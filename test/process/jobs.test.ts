@@ -43,8 +43,24 @@ test.each([
 	const started = await start(name === "lock" ? ["lock", `jobs/${signal}`] : ["watch", "-type=nodes"]);
 
 	started.signal(signal);
-	expect(await started.exited).toEqual([0, null]);
+	// The job has not finished, which is a failure only for `disco lock`.
+	expect(await started.exited).toEqual([name === "lock" ? 2 : 0, null]);
 	expect(started.isJobAlive()).toBe(false);
+});
+
+test.each([
+	[[], 1],
+	[["-child-exit-code=false"], 0],
+])("disco lock with %j exits with %i if it is stopped while it waits", async (flags, exitCode) => {
+	const prefix = `jobs/waits-${exitCode}`;
+	await start(["lock", prefix]);
+	const [program = "", ...words] = [...discoWords, "lock", "-verbose", ...flags, prefix, "true"];
+	const waiting = spawn(program, words, { env: { PATH: process.env["PATH"], CONSUL_HTTP_ADDR: agent.address } });
+	onTestFinished(() => void waiting.kill("SIGKILL"));
+
+	await once(waiting.stdout, "data");
+	waiting.kill("SIGTERM");
+	expect(await once(waiting, "exit")).toEqual([exitCode, null]);
 });
 
 test.each([
@@ -85,6 +101,9 @@ test.each([
 	["exit 7", [], {}, 2],
 	["kill -KILL $$", [], {}, 2],
 	["true", [], {}, 0],
+	["kill $PPID; sleep 60", [], {}, 2],
+	["trap 'exit 0' TERM; kill $PPID; while :; do sleep 0.02; done", [], {}, 0],
+	["kill $PPID; sleep 60", [], { DISCO_COMPAT: "1" }, 0],
 	["exit 7", ["-child-exit-code=false"], {}, 0],
 	["exit 7", [], { DISCO_COMPAT: "1" }, 0],
 	["exit 7", ["-child-exit-code"], { DISCO_COMPAT: "1" }, 2],
