@@ -124,6 +124,15 @@ export function buildServiceCheck(service: CheckSubject, compat: boolean): Check
 	return { check: { ...check, ...readCheckHeaders(subject.metadata, warnings) }, warnings };
 }
 
+/**
+ * Adds a TCP check, unless the metadata defines another check or turns this one off. Docker's HEALTHCHECK does not
+ * count, because it says nothing about a port.
+ */
+export function withDefaultTcpCheck(metadata: Metadata): Metadata {
+	const isDecided = checkKinds.some((key) => isEnabled(metadata, key, false)) || metadataValue(metadata, "check_tcp");
+	return isDecided ? metadata : { ...metadata, values: new Map([...metadata.values, ["check_tcp", "true"]]) };
+}
+
 /** Replaces the service's address with `SERVICE_CHECK_ADDRESS`, if that is set. */
 function withCheckAddress(service: CheckSubject): CheckSubject {
 	const address = metadataValue(service.metadata, "check_address");

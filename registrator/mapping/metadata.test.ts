@@ -38,7 +38,7 @@ describe("values as docker run --env-file passes them", () => {
 	});
 
 	test("Meta keeps quotes, also in commands; with -compat it keeps everything", () => {
-		expect(service({ SERVICE_NOTE: ' "x" ' })?.meta).toEqual({ note: ' "x" ' });
+		expect(service({ SERVICE_VERSION: ' "x" ' })?.meta).toEqual({ version: ' "x" ' });
 		const command = '"/my checks/one" "a b"';
 		expect(service({ SERVICE_CHECK_SCRIPT: `${command}\r` })?.check?.ScriptArgs).toEqual(["/bin/sh", "-c", command]);
 		expect(service({ SERVICE_NAME: '"shop"\r', SERVICE_TAGS: "a, b" }, true)).toMatchObject({

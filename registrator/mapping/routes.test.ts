@@ -55,7 +55,7 @@ test.each<[string, ContainerDraft, unknown[]]>([
 	],
 	[
 		"no route",
-		{ exposed: ["81/tcp"], environment: { SERVICE_NAME: "s", SERVICE_ROUTE_TABLE: "7" } },
+		{ exposed: ["81/tcp"], environment: { SERVICE_NAME: "s", SERVICE_81_ROUTE_TABLE: "7" } },
 		[["s", 81, { route_table: "7" }]],
 	],
 ])("routes: %s", (_, draft, wanted) => {
@@ -151,7 +151,7 @@ test("ordinary Meta and variables of the application are harmless", () => {
 		SERVICE_ROUTE53: "b.test",
 	};
 	const foreign = { ROUTE: "b.test", ROUTE_AUTH: "/login", APP_ROUTE_ALLOW: "x", SERVICE_81_ROUTE53_WEIGHT: "1" };
-	expect(metaOf({ environment: { ...environment, ...own, ...foreign } })).toEqual({
+	expect(metaOf({ environment: { ...environment, ...foreign }, labels: own })).toEqual({
 		...route,
 		router: "b.test",
 		route53_zone: "b.test",
@@ -161,7 +161,10 @@ test("ordinary Meta and variables of the application are harmless", () => {
 });
 
 test("other Meta cannot push out the protection of a route", () => {
-	const meta = metaOf({ environment: { ...headers(70, "SERVICE_X"), ...environment, SERVICE_ROUTE_AUTH: "staff" } });
+	const meta = metaOf({
+		labels: headers(70, "SERVICE_X"),
+		environment: { ...environment, SERVICE_ROUTE_AUTH: "staff" },
+	});
 	expect(meta).toMatchObject({ ...route, route_auth: "staff" });
 });
 

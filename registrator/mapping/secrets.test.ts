@@ -17,7 +17,7 @@ const secretNames =
 	);
 
 it.each(secretNames)("leaves SERVICE_%s out of Meta, and names it in a warning", (name) => {
-	const { meta, warnings } = map({ environment: { [`SERVICE_${name}`]: "hush" } });
+	const { meta, warnings } = map({ environment: { [`SERVICE_5000_${name}`]: "hush" } });
 
 	expect(meta).toEqual({});
 	expect(warnings).toEqual([expect.stringMatching(`^(?!.*hush).*SERVICE_${name} looks like a secret`)]);
@@ -73,7 +73,7 @@ it.each([
 	["USER", "1000:1000", true],
 	["ARGS", "--password-file /run/db --token --user 1000:1000 -p 80", true],
 ])("keeps SERVICE_%s=%s: %s", (name, value, isKept) => {
-	expect(map({ environment: { [`SERVICE_${name}`]: value } }).meta).toEqual(
+	expect(map({ environment: { [`SERVICE_5000_${name}`]: value } }).meta).toEqual(
 		isKept ? { [name.toLowerCase()]: value } : {},
 	);
 });
@@ -84,7 +84,7 @@ const harmlessNames =
 	AUTHORIZATION_ENDPOINT JWT_ISSUER`.split(/\s+/);
 
 it.each(harmlessNames)("keeps SERVICE_%s", (name) => {
-	expect(map({ environment: { [`SERVICE_${name}`]: "a" } })).toEqual({
+	expect(map({ environment: { [`SERVICE_5000_${name}`]: "a" } })).toEqual({
 		meta: { [name.toLowerCase()]: "a" },
 		warnings: [],
 	});
@@ -106,7 +106,7 @@ it.each([
 	"Basic plan",
 	"db:5432",
 ])("keeps the value %j", (value) => {
-	expect(map({ environment: { SERVICE_NOTE: value } })).toEqual({ meta: { note: value }, warnings: [] });
+	expect(map({ environment: { SERVICE_5000_NOTE: value } })).toEqual({ meta: { note: value }, warnings: [] });
 });
 
 it("keeps switches, labels, the keys of routes, and everything with -compat", () => {
@@ -117,4 +117,28 @@ it("keeps switches, labels, the keys of routes, and everything with -compat", ()
 	});
 
 	expect(map({ environment: { SERVICE_KEY: "a" } }, true).meta).toEqual({ key: "a" });
+});
+
+it("publishes a variable without a port only if it is the version, the weight, the region or a boolean", () => {
+	const environment = {
+		SERVICE_VERSION: "2",
+		SERVICE_WEIGHT: "5",
+		SERVICE_REGION: "eu",
+		SERVICE_CANARY: "True",
+		SERVICE_5000_ZONE: "a",
+		SERVICE_TEAM: "overridden",
+		SERVICE_PIN: "hush",
+		SERVICE_ROUTE_TABLE: "hush",
+	};
+	expect(map({ environment, labels: { SERVICE_TEAM: "payments" } })).toEqual({
+		meta: { version: "2", weight: "5", region: "eu", canary: "True", zone: "a", team: "payments" },
+		warnings: ["PIN", "ROUTE_TABLE"].map((name) => expect.stringMatching(`^(?!.*hush).*the label SERVICE_${name}$`)),
+	});
+
+	expect(map({ environment: { SERVICE_VERSION: "redis://:hush@cache" } }).meta).toEqual({});
+	expect(map({ environment: { SERVICE_PIN: "1234" } }, true).meta).toEqual({ pin: "1234" });
+});
+
+it("keeps a variable that asks for protection, although the service has no route", () => {
+	expect(map({ environment: { SERVICE_ROUTE_ALLOW: "lan" } }).meta).toMatchObject({ route_allow: "lan" });
 });

@@ -1,6 +1,7 @@
 import type { Container } from "../docker/container.ts";
 import { type ServicePort, servicePorts } from "../docker/ports.ts";
 import { selectNetwork } from "./addresses.ts";
+import { withDefaultTcpCheck } from "./checks.ts";
 import { type ContainerMetadata, isOff, type Metadata, metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import type { ContainerRoutes, PortRoutes } from "./routes.ts";
@@ -45,9 +46,12 @@ export function selectPorts(container: Container, settings: Settings, options: M
 
 	const routedPorts = [...(routes?.ports?.keys() ?? [])];
 	const implied = options.compat ? [] : impliedPorts(metadata, listPortsIncluding(routedPorts));
-	const all = listPortsIncluding([...routedPorts, ...implied]).map((port) =>
-		toCandidate(port, container, settings, options),
-	);
+	const all = listPortsIncluding([...routedPorts, ...implied]).map((port) => {
+		const candidate = toCandidate(port, container, settings, options);
+		// Nothing shows that the container listens there. The setting may come from a file that all containers share.
+		const isImplied = implied.includes(port.innerPort);
+		return isImplied ? { ...candidate, metadata: withDefaultTcpCheck(candidate.metadata) } : candidate;
+	});
 
 	const reachable = all.filter(
 		({ port, network, isRouted }) => options.internal || isRouted || (network ?? port.binding) !== undefined,

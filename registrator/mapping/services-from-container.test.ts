@@ -221,7 +221,12 @@ describe("better by default", () => {
 	});
 
 	test("Meta has no settings of checks, and keys that the registry would refuse cause a warning", () => {
-		const environment = { SERVICE_CHECK_TTL: "30s", SERVICE_REGION: "us", "SERVICE_FOO.BAR": "y", SERVICE_IGNORE: "" };
+		const environment = {
+			SERVICE_CHECK_TTL: "30s",
+			SERVICE_REGION: "us",
+			"SERVICE_FOO.BAR": "true",
+			SERVICE_IGNORE: "",
+		};
 		const { services, warnings } = map({ published: one, environment }, plain);
 		expect(services[0]?.meta).toEqual({ region: "us" });
 		expect(warnings).toEqual([

@@ -218,7 +218,7 @@ test("a Compose file: names, variables, profiles", async () => {
 	await writeFile(
 		path,
 		`services:
-  web: { image: "acme/\${IMAGE:-api}", ports: ["\${PORT}:80"], environment: { SERVICE_PRICE: "1$$" } }
+  web: { image: "acme/\${IMAGE:-api}", ports: ["\${PORT}:80"], environment: { SERVICE_80_PRICE: "1$$" } }
   tool: { image: x, profiles: [debug], ports: ["9:9"] }
 `,
 	);

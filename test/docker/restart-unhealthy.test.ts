@@ -156,7 +156,7 @@ restarts shop-web-1
 
 it("restarts only its own machine's containers that have the label and have started", { timeout }, () =>
 	follow(`
-start() { docker run -d --name $1 --stop-signal KILL -e SERVICE_5000_NAME=$1 "\${@:2}" busybox:static sleep 600; }
+start() { docker run -d --name $1 --stop-signal KILL --expose 5000 -e SERVICE_5000_NAME=$1 "\${@:2}" busybox:static sleep 600; }
 label=--label=restart-unhealthy=true
 refused=--env=SERVICE_5000_CHECK_TCP=true
 start unlabelled $refused

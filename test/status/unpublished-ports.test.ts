@@ -17,7 +17,7 @@ import { freePort } from "../agent/support.ts";
 import { startEmbeddedAgent } from "../support/embedded-agent.ts";
 import { eventually } from "../support/programs.ts";
 
-const firstLine = { environment: { SERVICE_5000_NAME: "api" } };
+const firstLine = { environment: { SERVICE_5000_NAME: "api" }, exposed: ["5000/tcp"] };
 
 type Machine = Awaited<ReturnType<typeof startMachine>>;
 
