@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
-import { staleAddressesTag } from "../gossip/pool/node-entry.ts";
+import { maintenanceTag, staleAddressesTag } from "../gossip/pool/node-entry.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 import { createServerEndpoints } from "../runtime/server-endpoints.ts";
 import { memoryEngine } from "../runtime/state-engine.ts";
@@ -74,6 +74,23 @@ it("a failed agent stays critical until it has corrected the addresses of its co
 	await members.reconcile(agent("a"));
 	expect(await statusOf("a")).toBe("passing");
 });
+
+it.each(["failed", "left"] as const)(
+	"a node in maintenance that has %s is not passing when it returns",
+	async (status) => {
+		const { endpoints, members } = await setUp();
+		const tagged = agent("a", { tags: { ...agent("a").tags, [maintenanceTag]: "1" } });
+		const checks = async () =>
+			(await endpoints.health.node("a", read)).value.map((each) => `${each.checkId} ${each.status}`);
+		for (const member of [agent("a"), agent("a", { status }), tagged]) await members.reconcile(member);
+		expect(await checks()).toEqual(["_node_maintenance critical", "serfHealth passing"]);
+
+		// The agent ends the maintenance before gossip has removed its tag.
+		await endpoints.catalog.deregister({ node: "a", checkId: "_node_maintenance" }, write);
+		await members.reconcile({ ...tagged, address: "10.0.0.8" });
+		expect(await checks()).toEqual(["serfHealth passing"]);
+	},
+);
 
 it("what an agent wrote of its node stays; an address that has changed is taken over", async () => {
 	const { endpoints, members } = await setUp();

@@ -9,8 +9,8 @@ import type {
 	Registration,
 	ServiceContent,
 } from "../endpoints/index.ts";
-import { serfHealth, serverService, staleAddressesTag } from "../gossip/pool/index.ts";
-import type { AgentMemberRecord } from "../local/index.ts";
+import { maintenanceTag, serfHealth, serverService, staleAddressesTag } from "../gossip/pool/index.ts";
+import { type AgentMemberRecord, nodeMaintenanceCheck } from "../local/index.ts";
 
 const readOptions: ReadOptions = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 };
 
@@ -85,6 +85,11 @@ export function createCatalogMembers(parts: {
 		// Ignore failures of nodes that are not in the catalog.
 		if (existing === undefined && check.status !== "passing") return;
 
+		// The agent's own write can take minutes to follow. It adds the reason.
+		const maintenance = nodeMaintenanceCheck();
+		const isReturning = check.status === "passing" && existingCheck?.status !== "passing";
+		const lacksMaintenance = maintenanceTag in tags && !checks.some(({ checkId }) => checkId === maintenance.checkId);
+
 		const registration: Registration = {
 			node: name,
 			id,
@@ -97,7 +102,7 @@ export function createCatalogMembers(parts: {
 			// ID has changed.
 			skipNodeUpdate: existing === undefined || (existing.node.address === address && !isReplaced),
 			...(service === undefined ? {} : { service }),
-			checks: [check],
+			checks: isReturning && lacksMaintenance ? [maintenance, check] : [check],
 		};
 		await endpoints.catalog.register(registration, writeOptions);
 	}

@@ -8,9 +8,10 @@ import { MemoryLog } from "../raft/index.ts";
 import type { CheckPlan } from "../registration/index.ts";
 import { createServerEndpoints } from "../runtime/server-endpoints.ts";
 import { StateStore } from "../state/index.ts";
-import { checkContent } from "../state/testing/records.ts";
+import { checkContent, serviceContent } from "../state/testing/records.ts";
 import { createCatalogSync } from "./catalog-sync.ts";
 import { nodeUnit } from "./desired-unit.ts";
+import type { LocalService } from "./local-agent.ts";
 import { createRegistrationTable } from "./registration-table.ts";
 
 const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
@@ -84,6 +85,7 @@ async function setUp() {
 
 	return {
 		clock,
+		endpoints,
 		table,
 		set,
 		sync,
@@ -123,4 +125,16 @@ describe("a write of single checks", () => {
 		const found = await outputs();
 		expect(["c1", "c2", "c3", "c4"].map((id) => found.get(id))).toEqual(["second", "second", "second", "first"]);
 	});
+});
+
+it("a service does not bring back a lost node without its maintenance", async () => {
+	const { endpoints, sync, table, set, outputs } = await setUp();
+	set("_node_maintenance", "");
+	await sync.write([nodeUnit]);
+	await endpoints.catalog.deregister({ node: "n1" }, { datacenter: "", token: "" });
+
+	table.setService({ content: serviceContent("api"), token: "", source: "api" } as LocalService);
+	await sync.write(["api"]);
+	expect([...(await outputs()).keys()]).toEqual(["_node_maintenance"]);
+	expect((await endpoints.catalog.node("n1", read)).value?.services).toHaveLength(1);
 });

@@ -1,4 +1,5 @@
 import { errorCode } from "../../lib/errors.ts";
+import { nodeMaintenanceId } from "../../protocol/api/index.ts";
 import type { CheckContent, Endpoints, Locality, NodeRecord, ServiceContent, StringMap } from "../endpoints/index.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { type CatalogUnit, diffUnit, isInSync, sameMap, type UnitChanges } from "./catalog-diff.ts";
@@ -103,6 +104,10 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 		);
 
 		const { register } = changes;
+		const mayAddNode = unit === nodeUnit ? !nodeInSync : register !== undefined;
+		const maintenance = mayAddNode ? table.checks.get(nodeMaintenanceId)?.current : undefined;
+		if (maintenance !== undefined) await writeMaintenance(maintenance);
+
 		if (register !== undefined) await writeRegistration(unit, present, register);
 		else if (unit === nodeUnit && !nodeInSync) await writeNode();
 
@@ -173,6 +178,20 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 			{ datacenter: "", token },
 		);
 		if (isAgentToken) nodeInSync = true;
+	}
+
+	/**
+	 * Writes the node's maintenance check ahead of another write. The catalog may have removed the node as lost, and that
+	 * write would bring it back as passing.
+	 */
+	async function writeMaintenance(check: CheckContent): Promise<void> {
+		const write = { datacenter: "", token: tokens.forCheck(check) };
+		await endpoints.catalog
+			.register({ ...identity, skipNodeUpdate: true, checks: [check] }, write)
+			.catch((error: unknown) => {
+				// The node's own unit logs a denial.
+				if (!isDenied(error)) throw error;
+			});
 	}
 
 	function writeNode(): Promise<void> {

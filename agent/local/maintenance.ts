@@ -1,4 +1,4 @@
-import type { ServiceContent } from "../endpoints/index.ts";
+import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { type CheckPlan, maintenanceContent } from "../registration/index.ts";
 
 /**
@@ -19,4 +19,9 @@ export function createMaintenancePlan(service: ServiceContent | undefined, reaso
 		outputSizeBytesMax: 0,
 		definition: {},
 	};
+}
+
+/** Returns the maintenance check of a node whose reason is unknown. */
+export function nodeMaintenanceCheck(): CheckContent {
+	return maintenanceContent(undefined, "");
 }

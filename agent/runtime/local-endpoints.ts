@@ -90,6 +90,7 @@ function createEndpoints(
 		...engine,
 		closed: closing.signal,
 		protection,
+		compat: config.compat,
 		quota: core.capacity.quota,
 		clock: commonClock,
 		activity: deps.activity,

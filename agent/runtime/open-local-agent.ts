@@ -1,6 +1,8 @@
 import { uptime } from "node:os";
+import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
+import { nodeMaintenanceId } from "../../protocol/api/index.ts";
 import { readEdgeStart } from "../../protocol/edge-start.ts";
 import { compatProbes, createCheckSchedule, probes, probesWithAgentTls } from "../checks/index.ts";
 import { consulService, nodeIdentity, serfHealth } from "../gossip/pool/index.ts";
@@ -23,8 +25,8 @@ import type { OwnDatacenter } from "./own-datacenter.ts";
 
 /** Limits how long startup waits for the node's first registration. */
 const firstSyncMsMax = 5_000;
-/** Gives the leader time to finish a restore. If a sync fails even then, the periodic one follows. */
-const restoreSyncMs = 2_000;
+/** Gives the leader time to finish its own writes. If a sync fails even then, the periodic one follows. */
+const earlySyncMs = 2_000;
 
 /**
  * Reads the stored registrations, and decides which restored container services can be trusted without confirmation.
@@ -64,7 +66,7 @@ function handoverDependencies({ config, clock, logger }: AgentContext): Handover
  */
 export async function openLocalAgent(
 	context: AgentContext,
-	{ endpoints, server, members }: OwnDatacenter,
+	{ endpoints, server, members, announceMaintenance }: OwnDatacenter,
 	stored: Awaited<ReturnType<typeof readRegistrations>>,
 ): Promise<RunningLocalAgent> {
 	const { config, active, nodeId, clock, random, logger, opened } = context;
@@ -102,14 +104,26 @@ export async function openLocalAgent(
 				applyDefinitions(local, definitions, { dropApi: config.compat && config.dev }),
 	);
 
-	// A snapshot has the containers of its time, whose addresses may now belong to others.
+	let earlySync: Timer | undefined;
+	opened.push(() => earlySync?.cancel());
 	const compareSoon = () => {
-		const timer = context.clock.after(restoreSyncMs, () => {
-			local.compare().catch((error: unknown) => context.logger.debug(`cannot sync yet: ${errorMessage(error)}`));
+		earlySync?.cancel();
+		earlySync = clock.after(earlySyncMs, () => {
+			local.compare().catch((error: unknown) => logger.debug(`cannot sync yet: ${errorMessage(error)}`));
 		});
-		opened.push(() => timer.cancel());
 	};
-	if (!config.compat) server?.engine.store.observe({ onRestored: compareSoon });
+	const followMaintenance = () => {
+		const isOn = local.checks().has(nodeMaintenanceId);
+		// The leader may still have acted on the previous tag.
+		if (announceMaintenance(isOn) && !isOn) compareSoon();
+	};
+
+	if (!config.compat) {
+		// A restore loses the registrations that were written while it ran.
+		server?.engine.store.observe({ onRestored: compareSoon });
+		followMaintenance();
+		opened.push(local.onChange(followMaintenance));
+	}
 
 	// A single server becomes the leader immediately, so it can sync with the catalog before startup ends.
 	if (server?.cluster.standsAlone() === true) {

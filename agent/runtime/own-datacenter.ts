@@ -5,7 +5,7 @@ import type { EventAudience } from "../datacenter/index.ts";
 import type { GuardedEndpoints, UserEvent } from "../endpoints/index.ts";
 import type { RpcTls } from "../enrollment/credentials/index.ts";
 import { changeIdentity } from "../enrollment/identity/index.ts";
-import { createSelfMember, type LanPool, openPool, staleAddressesTag } from "../gossip/pool/index.ts";
+import { createSelfMember, type LanPool, maintenanceTag, openPool, staleAddressesTag } from "../gossip/pool/index.ts";
 import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
 import { countClientCalls, countMemberEvents } from "../metrics/index.ts";
 import { type PermissionsSource, UseLog } from "../security/policy/index.ts";
@@ -38,6 +38,8 @@ export interface OwnDatacenter {
 	 * `isBehind` set.
 	 */
 	readonly caughtUp: () => void;
+	/** Tells the other agents whether this node is in maintenance. Returns whether that is a change. */
+	announceMaintenance(isOn: boolean): boolean;
 }
 
 /**
@@ -57,6 +59,7 @@ export async function openOwnDatacenter(
 		readonly onUnusable: () => void;
 		/** Whether the catalog may contain outdated addresses of this agent's containers. */
 		readonly isBehind: boolean;
+		readonly isInMaintenance: boolean;
 	},
 ): Promise<OwnDatacenter> {
 	const { config, active, nodeId, tokens, clock, activity, random, metrics, logger, opened } = context;
@@ -114,11 +117,12 @@ export async function openOwnDatacenter(
 	const connection = server ?? openClient(sharedDeps, context);
 	const endpoints = server?.endpoints ?? countClientCalls(connection.endpoints, metrics);
 
-	let { isBehind } = deps;
+	let { isBehind, isInMaintenance } = deps;
 	const buildTags = (current: RuntimeConfig) => ({
 		...createSelfMember(current, nodeId).tags,
 		...server?.capacity.tags(),
 		...(isBehind ? { [staleAddressesTag]: "1" } : {}),
+		...(isInMaintenance ? { [maintenanceTag]: "1" } : {}),
 	});
 	const self = { ...createSelfMember(config, nodeId), tags: buildTags(config) };
 
@@ -224,6 +228,12 @@ export async function openOwnDatacenter(
 			if (!isBehind) return;
 			isBehind = false;
 			announceTags();
+		},
+		announceMaintenance(isOn) {
+			if (isOn === isInMaintenance) return false;
+			isInMaintenance = isOn;
+			announceTags();
+			return true;
 		},
 		onActions(listener) {
 			actionsListener = listener;

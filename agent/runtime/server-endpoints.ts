@@ -101,6 +101,8 @@ interface ServerEndpointsOptions {
 	readonly protection?: Protection;
 	/** Rejects writes that would exceed the state's quota. If absent, all writes are accepted. */
 	readonly quota?: StateQuota | undefined;
+	/** Whether a restore also replaces the registrations of living agents, as in Consul. */
+	readonly compat?: boolean;
 	readonly timeWrite?: WriteTimer;
 	/** Called once with a function that counts the waiting blocking queries, for use in a metric. */
 	readonly exposeWaitingCount?: (waiting: () => number) => void;
@@ -221,7 +223,13 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			datacenter,
 			sendElsewhere: options.sendEventElsewhere,
 		}),
-		snapshot: snapshotEndpoints(server, { log: withinQuota(log, quota), pool: options.serverPool, clock, logger }),
+		snapshot: snapshotEndpoints(server, {
+			log: withinQuota(log, quota),
+			pool: options.serverPool,
+			clock,
+			logger,
+			compat: options.compat === true,
+		}),
 		internal: internalEndpoints(server),
 		agents: agentsEndpoints(server, { clock, random, pool: options.agents }),
 		timeline: timelineEndpoints(server),

@@ -12,6 +12,7 @@ import type { ReplicatedLog } from "../raft/index.ts";
 import { globalManagement } from "../security/policy/index.ts";
 import { decodeArchive, encodeArchive } from "./archive.ts";
 import { encodeConsulState, isConsulState } from "./consul/consul-state.ts";
+import { encodeWithLiveRegistrations } from "./live-registrations.ts";
 
 const pieceSizeBytes = 64 * 1024;
 /**
@@ -29,9 +30,11 @@ export function snapshotEndpoints(
 		readonly pool: ServerPool | undefined;
 		readonly clock: Clock;
 		readonly logger: Logger;
+		/** Restores the snapshot's whole catalog, as Consul does. */
+		readonly compat: boolean;
 	},
 ): SnapshotEndpoints {
-	const { log, pool, clock, logger } = deps;
+	const { log, pool, clock, logger, compat } = deps;
 	/** Restores run one at a time, because each needs twice as much memory as the whole state. */
 	const restores = new InOrder();
 
@@ -39,7 +42,7 @@ export function snapshotEndpoints(
 	 * Converts the state of a Consul snapshot to disco's format. This runs before the restore begins, so an invalid
 	 * snapshot leaves the current state untouched.
 	 */
-	async function convertFromConsul(state: Uint8Array): Promise<readonly Uint8Array[]> {
+	async function convertFromConsul(state: Uint8Array): Promise<Uint8Array> {
 		const skipped = new Map<string, number>();
 		const pieces = await inSlices(encodeConsulState(state, skipped), nodeClock);
 
@@ -47,7 +50,12 @@ export function snapshotEndpoints(
 		const lost = [...skipped].filter(([name]) => !consulInternalRecords.has(name));
 		const leftOut = lost.map(([name, count]) => `${name} (${count})`).join(", ");
 		logger.info("restoring a Consul snapshot", { "records left out": leftOut || "none" });
-		return pieces;
+		return inSlices(joinPieces(pieces), nodeClock);
+	}
+
+	/** Decodes every record, so it fails like `validateAndSplit`. */
+	function keepRegistrations(state: Uint8Array, index: number): Steps<Uint8Array[]> {
+		return encodeWithLiveRegistrations(() => decodeSnapshotRecords(state), index, server.store.catalogSnapshot());
 	}
 
 	/**
@@ -83,9 +91,8 @@ export function snapshotEndpoints(
 			await server.admit(options);
 			return restores.run(async () => {
 				const { meta, state } = await decodeArchive(archive);
-				const pieces = isConsulState(state)
-					? await convertFromConsul(state)
-					: await inSlices(validateAndSplit(state), clock);
+				const saved = isConsulState(state) ? await convertFromConsul(state) : state;
+				const pieces = await inSlices(compat ? validateAndSplit(saved) : keepRegistrations(saved, meta.Index), clock);
 				const yieldToEventLoop = () => pause(0, clock);
 				await log.restore({ pieces, newestIndex: meta.Index, yieldToEventLoop, ...restoreOptionsFor(options.token) });
 			});
@@ -102,6 +109,17 @@ function* validateAndSplit(state: Uint8Array): Steps<Uint8Array[]> {
 	const isPauseDue = pauseCounter();
 	for (const _record of decodeSnapshotRecords(state)) if (isPauseDue()) yield;
 	return splitIntoPieces(state);
+}
+
+function* joinPieces(pieces: readonly Uint8Array[]): Steps<Uint8Array> {
+	const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+	let at = 0;
+	for (const piece of pieces) {
+		whole.set(piece, at);
+		at += piece.length;
+		yield;
+	}
+	return whole;
 }
 
 function splitIntoPieces(bytes: Uint8Array): Uint8Array[] {

@@ -16,7 +16,7 @@ export type {
 export { type AclResolved, AclTables } from "./acl/tables.ts";
 export type { HashSecret } from "./acl/token-table.ts";
 export { foldCase } from "./byte-order.ts";
-export type { CatalogIndexes, NodeIndexes, ServiceIndex } from "./catalog/tables.ts";
+export type { CatalogIndexes, CatalogSnapshot, NodeIndexes, ServiceIndex } from "./catalog/tables.ts";
 export type {
 	AdmissionRecord,
 	AgentKind,
@@ -79,6 +79,7 @@ export type {
 	WithLostServers,
 	WriteOrigin,
 } from "./records.ts";
+export { checksOfSession } from "./session-table.ts";
 export { checkBytes, keyBytes, recordBytes, serviceBytes } from "./sizes.ts";
 export { isNoResultMark, isStarting, noResultMark } from "./starting-checks.ts";
 export type { SnapshotRecord, StateIndexes, StateRestore, StateSnapshot } from "./state-snapshot.ts";

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { AclChange } from "./acl/records.ts";
 import type { HashSecret } from "./acl/token-table.ts";
-import type { CatalogTables } from "./catalog/tables.ts";
+import type { CatalogSnapshot, CatalogTables } from "./catalog/tables.ts";
 import { deregister, register } from "./catalog/writes.ts";
 import type { EnrollmentChange } from "./enrollment-records.ts";
 import { type KeptEnrollment, withKeptEnrollment } from "./kept-enrollment.ts";
@@ -351,6 +351,11 @@ export class StateStore extends StateReads {
 	snapshot(): StateSnapshot {
 		this.tables.kv.addPendingTombstones();
 		return { records: snapshotRecords(this.tables) };
+	}
+
+	/** Returns a view of the catalog that later writes do not change. */
+	catalogSnapshot(): CatalogSnapshot {
+		return this.tables.catalog.snapshot();
 	}
 
 	/**

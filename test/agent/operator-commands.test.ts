@@ -61,12 +61,12 @@ describe("commands of newer versions of Consul", () => {
 		expect((await agent.client.kv.raw("new")).value?.toString()).toBe("x");
 	});
 
-	it("after a restore, a server soon removes its services that no longer exist", async () => {
+	it("a restore does not bring back a service that the agent no longer has", async () => {
 		await agent.client.agent.registerService({ Name: "removed" });
 		expect(await run(["snapshot", "save", "services.snap"])).toMatchObject({ exitCode: 0 });
 		await agent.client.agent.deregisterService("removed");
 		expect(await run(["snapshot", "restore", "services.snap"])).toMatchObject({ exitCode: 0 });
-		await eventually("the sync", async () => (await agent.client.catalog.service("removed")).value.length === 0);
+		expect((await agent.client.catalog.service("removed")).value).toEqual([]);
 	});
 
 	it("snapshot decode of a file that Consul wrote", async () => {

@@ -5,6 +5,7 @@ export { isLoneServer, loneServerHost, loneServerText } from "./lone-server.ts";
 export {
 	consulService,
 	createSelfMember,
+	maintenanceTag,
 	nodeIdentity,
 	nodeMeta,
 	serfHealth,

@@ -130,3 +130,6 @@ export function createSelfMember(config: RuntimeConfig, nodeId: string): AgentMe
 
 /** The gossip tag of a restarted agent that has not yet corrected the addresses of its containers in the catalog. */
 export const staleAddressesTag = "disco_behind";
+
+/** The gossip tag of an agent whose node is in maintenance. The catalog forgets that when it removes a lost node. */
+export const maintenanceTag = "disco_maint";

@@ -15,7 +15,7 @@ import { saveState } from "./save-state.ts";
 export const snapshotRestore = simpleCommand({
 	usage: "[options] FILE",
 	about:
-		"Replace the entire state of the datacenter with a disco or Consul snapshot. All changes since the snapshot are undone. The command first saves the current state to a file, so that you can undo the restore. In a secure cluster, the admitted agents and the join tokens are not affected.",
+		"Replace the entire state of the datacenter with a disco or Consul snapshot. Only living agents keep their services and checks. The command first saves the current state to a file, so that you can undo the restore. In a secure cluster, the admitted agents and the join tokens are not affected.",
 	examples: ["disco snapshot restore backup.snap", "disco snapshot restore -dry-run from-consul.snap"],
 	flags: {
 		"dry-run": { kind: "bool", usage: "Only check the file, and print what would be left out or would not work" },
