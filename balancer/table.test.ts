@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { externalNode } from "../protocol/routes/index.ts";
 import { parseUsers } from "./options/auth-users.ts";
 import { buildBackend, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
@@ -73,9 +74,8 @@ describe("owners", () => {
 		expect([summary(gone), gone.owners.size]).toEqual([[], 0]);
 	});
 
-	test("another service takes it only after the hold time, and keeps it until that is recorded", () => {
-		const vacant = buildTestTable([green], buildTestTable([blue, green]), 1_000);
-		expect(summary(buildTestTable([green], vacant, 15_999))).toEqual(["https://a.test/ blue 0"]);
+	test("a service that starts after the hold time takes it, and keeps it until that is recorded", () => {
+		const vacant = buildTestTable([], buildTestTable([blue]), 1_000);
 		const taken = buildTestTable([green], vacant, 16_000);
 		expect(taken.owners.get("a.test")?.Service).toBe("green");
 		expect(summary(buildTestTable([green], taken, 16_001, { owners: vacant.owners }))).toEqual([
@@ -99,10 +99,56 @@ describe("owners", () => {
 		});
 	});
 
-	test("a service that waits for an address is warned that it may take it", () => {
-		expect(buildTestTable([blue, green]).refused[0]?.problem).toContain(
-			'takes over the address if blue stops for 15 s; to prevent that, run "disco routes reserve a.test blue"',
-		);
+	describe("a service that was refused while the owner served", () => {
+		const contested = buildTestTable([blue, green]);
+		const vacant = buildTestTable([green], contested, 1_000);
+		const failing = buildTestTable([green], vacant, 16_000);
+		const expired = buildTestTable([green], failing, 601_000);
+
+		test("does not get the address after the hold time, or after the route has expired", () => {
+			const later = buildTestTable([green], expired, 602_000);
+			expect([failing, expired, later].map(summary)).toEqual([["https://a.test/ blue 503"], [], []]);
+			expect(later.refused[0]?.problem).toContain('stop blue and run "disco routes remove http://a.test"');
+		});
+
+		test("does not get it by restarting, or when the balancer restarts", () => {
+			const forgotten = buildTestTable([], buildTestTable([], buildTestTable([], contested), 700_000), 800_000);
+			expect([summary(forgotten), summary(buildTestTable([green], forgotten, 900_000))]).toEqual([[], []]);
+
+			const restarted = buildTestTable([green], undefined, 0, { owners: contested.owners });
+			expect(summary(buildTestTable([green], restarted, 16_000))).toEqual(["https://a.test/ blue 503"]);
+		});
+
+		test.each(["blue", "new"])("leaves it to %s at any time, and stays excluded", (name) => {
+			for (const previous of [failing, expired]) {
+				const served = buildTestTable([green, instance(name, { route: "a.test" })], previous, 602_000);
+				expect(summary(served)).toEqual([`https://a.test/ ${name} 1`]);
+				expect(served.owners.get("a.test")).toEqual({ Service: name, Address: "a.test", Rivals: ["green"] });
+			}
+		});
+
+		test("gets it immediately when the user removes the route, or reserves the host", () => {
+			for (const records of [{ owners: new Map() }, { reserved: new Map([["a.test", ["green"]]]) }])
+				for (const previous of [vacant, failing, expired]) {
+					const { owners } = buildTestTable([green], previous, 2_000, records);
+					expect(owners.get("a.test")).toEqual({ Service: "green", Address: "http://a.test" });
+				}
+		});
+
+		test("gets it when a deployment replaces the owner with it", () => {
+			const Gate = { Group: "shop/web", Role: "serves" } as const;
+			const deploying = buildTestTable(
+				[blue, green].map((each) => ({ ...each, Gate })),
+				contested,
+			);
+			expect(only(buildTestTable([{ ...green, Gate }], deploying, 1_000)).service).toBe("green");
+		});
+
+		test("follows a host outside Docker, whose route the user has removed", () => {
+			const external = buildTestTable([{ ...blue, Node: externalNode }, green]);
+			const removed = buildTestTable([green], external, 1_000);
+			expect(summary(buildTestTable([green], removed, removed.expiresAtMs))).toEqual(["http://a.test/ green 1"]);
+		});
 	});
 
 	test("a reservation covers all paths, and an exact one beats a wildcard", () => {

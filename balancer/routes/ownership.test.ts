@@ -118,6 +118,16 @@ test.each<[string, Claim[], number, string | undefined]>([
 	expect(chooseOwner(claims, "shop", route, 1_000 + afterMs)).toBe(expected);
 });
 
+test.each<[string, Claim, string | undefined]>([
+	["as the same instance", of("store", { ID: "shop-1" }), "store"],
+	["in the same deployment group", of("store", inGroup("shop")), "store"],
+	["with the same Traefik router", of("store", withRouter("shop")), undefined],
+])("a recorded rival follows only if the user has replaced the owner with it: %s", (_, claim, expected) => {
+	const route = routeFor("a.org", { vacantSinceMs: 1_000, departure });
+
+	for (const nowMs of [1_000, 100_000]) expect(chooseOwner([claim], "shop", route, nowMs, ["store"])).toBe(expected);
+});
+
 const login = { auth: ["staff"] };
 const owners = [of("shop", { ...inGroup("shop"), ...withRouter("shop") }, login), of("shop", { ID: "shop-2" })];
 
@@ -136,18 +146,16 @@ test.each<[string, Claim, boolean]>([
 
 const scoped = { ...parseRouteAddress("db.internal"), scope: "shop" };
 
-test.each<[Route | undefined, RegExp]>([
-	[routeFor("a.org", { options: { hold: 60 } }), /shop stops for 60 s.*"disco routes reserve a\.org shop"$/],
-	[routeFor("tcp://:5432"), /shop stops for 15 s$/],
-	[routeFor("db.internal", { address: scoped }), /shop stops for 15 s$/],
-	[undefined, /shop stops for 15 s$/],
-])("a conflict suggests a reservation only for a host without a project, %#", (route, expected) => {
-	expect(describeAddressConflict("shop", route, undefined)).toMatch(expected);
+test.each([
+	[parseRouteAddress("a.org/api"), '"disco routes remove a.org/api"'],
+	[scoped, '"disco routes remove -project=shop db.internal"'],
+])("a conflict says how to hand the address over, %#", (address, expected) => {
+	expect(describeAddressConflict("shop", address, undefined)).toContain(expected);
 });
 
-test("a conflict with a pinned primary names it, and announces no takeover", () => {
-	const text = describeAddressConflict("shop", undefined, { Node: "m1", Name: "db-1", IsContainer: true });
+test("a conflict with a pinned primary names it, and does not suggest a removal", () => {
+	const text = describeAddressConflict("shop", scoped, { Node: "m1", Name: "db-1", IsContainer: true });
 
 	expect(text).toContain("db-1@m1");
-	expect(text).not.toContain("takes over");
+	expect(text).not.toContain("routes remove");
 });

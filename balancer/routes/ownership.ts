@@ -1,5 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import { parseRouteAddress, type RouteAddress, wildcardForHost } from "../../protocol/routes/index.ts";
+import {
+	parseRouteAddress,
+	type RouteAddress,
+	routeAddressText,
+	wildcardForHost,
+} from "../../protocol/routes/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "./instance.ts";
 import type { Claim } from "./labels.ts";
@@ -10,7 +15,7 @@ import type { Departure, Owner, Primary, Route, RouteRecords } from "./types.ts"
 // Decides which service gets an address that several services claim. The unit of ownership is called a place: an
 // address without its scheme. The service that had a place first keeps it. If that service loses all its instances, its
 // route holds requests for a while (`ROUTE_HOLD`), and only a likely successor can take the place over during that
-// time.
+// time. A service that was refused while the owner had instances does not get the place afterwards either.
 
 /**
  * The fraction of the hold time after which a newly started service takes over an address. It is below 1, so that the
@@ -56,13 +61,14 @@ export function holdsUntilMs(
 /**
  * Returns the service whose claims win a place; undefined if the place stays without instances. `currentOwner` is the
  * recorded owner, unless a reservation now bars it from the host. `previous` is one of the place's routes in the last
- * table.
+ * table. `rivals` are the services that the record excludes.
  */
 export function chooseOwner(
 	claims: readonly Claim[],
 	currentOwner: string | undefined,
 	previous: Route | undefined,
 	nowMs: number,
+	rivals: readonly string[] = [],
 ): string | undefined {
 	if (claims.some(({ instance }) => instance.Name === currentOwner)) return currentOwner;
 	// This balancer has already given the place to another service, but has not recorded that yet.
@@ -72,7 +78,9 @@ export function chooseOwner(
 	// that registered first wins.
 	const vacantRoute = previous ?? { vacantSinceMs: nowMs, options: {} };
 	const isHeld = currentOwner !== undefined && nowMs < holdsUntilMs(vacantRoute, nowMs);
-	const candidates = isHeld ? findSuccessors(claims, previous, nowMs) : claims;
+	const departure = previous && captureDeparture(previous, claims);
+	const eligible = claims.filter((claim) => !rivals.includes(claim.instance.Name) || replacesOwner(claim, departure));
+	const candidates = isHeld ? findSuccessors(eligible, previous, nowMs) : eligible;
 	const [oldest] = candidates.toSorted((a, b) => a.instance.CreateIndex - b.instance.CreateIndex);
 	return oldest?.instance.Name;
 }
@@ -106,16 +114,20 @@ export function claimsOfOwner(claims: readonly Claim[], owner: string | undefine
  */
 function findSuccessors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
 	if (route === undefined) return [];
-	const { instances, routers, groups, rivals } = captureDeparture(route, claims);
+	const departure = captureDeparture(route, claims);
+	const { routers, rivals } = departure;
 
 	const renamed = claims.filter(
-		(claim) =>
-			instances.includes(instanceName(claim.instance)) ||
-			routers.includes(routerIdentity(claim) ?? "") ||
-			groups.includes(claim.instance.Gate?.Group ?? ""),
+		(claim) => replacesOwner(claim, departure) || routers.includes(routerIdentity(claim) ?? ""),
 	);
 	if (renamed.length > 0 || nowMs < newcomerTakesOverAtMs(route, nowMs)) return renamed;
 	return claims.filter(({ instance }) => !rivals.includes(instance.Name));
+}
+
+/** Returns whether the user has put this instance in the owner's place: as the same container, or by a deployment. */
+function replacesOwner({ instance }: Claim, departure: Departure | undefined): boolean {
+	const { instances = [], groups = [] } = departure ?? {};
+	return instances.includes(instanceName(instance)) || groups.includes(instance.Gate?.Group ?? "");
 }
 
 /** Returns the time at which a newly started service may take over a route that has no instances. */
@@ -143,14 +155,11 @@ export function ownedAddress({ Address, Project }: Owner): RouteAddress {
 	return { ...parseRouteAddress(Address), ...(Project !== undefined && { scope: Project }) };
 }
 
-/** Explains why another service does not get the owner's address, and when it would. */
-export function describeAddressConflict(owner: string, route: Route | undefined, pinned: Primary | undefined): string {
+/** Explains why another service does not get the owner's address, and how to give it the address. */
+export function describeAddressConflict(owner: string, address: RouteAddress, pinned: Primary | undefined): string {
 	const reason = `the service ${owner} had this address first`;
 	if (pinned !== undefined) return `${reason}, and ${describePin(pinned)}`;
 
-	const risk = `${reason}, but this service takes over the address if ${owner} stops for ${route?.options.hold ?? holdSecondsDefault} s`;
-	// Suggest a reservation only where it fits: it needs a host, and for an internal name it would also affect the other
-	// projects that use that name.
-	if (!route?.address.host || route.address.scope !== undefined) return risk;
-	return `${risk}; to prevent that, run "disco routes reserve ${route.address.host} ${owner}"`;
+	const project = address.scope === undefined ? "" : `-project=${address.scope} `;
+	return `${reason}; to hand it over, stop ${owner} and run "disco routes remove ${project}${routeAddressText(address)}"`;
 }

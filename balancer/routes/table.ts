@@ -18,6 +18,7 @@ import {
 } from "./ownership.ts";
 import { findPrimary, firstPrimary, pinnedPrimary, primaryToRecord } from "./primary.ts";
 import { mergeProtection } from "./protection.ts";
+import { afterExpiry, recordRivals } from "./rivals.ts";
 import { recordStandbys, withStandbys } from "./succession.ts";
 import type { Owner, Primary, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
 
@@ -123,9 +124,13 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 	// A pinned primary is the one instance, such as a database, that the owner record ties the address to. Its service
 	// keeps the place even while that instance is stopped.
 	const pinned = mayKeep ? pinnedPrimary(claims, recorded) : undefined;
+	// Nothing is held for the owner of a route that has expired, or that the user has removed.
+	const isReleased = recorded === undefined ? previous[0]?.wasRecorded : recorded.HasExpired;
+	const hasReturned = claims.some(({ instance }) => instance.Name === lastOwner);
+	const currentOwner = mayKeep && (!isReleased || hasReturned) ? lastOwner : undefined;
 	const service =
 		pinned === undefined
-			? chooseOwner(claims, mayKeep ? lastOwner : undefined, previous[0], nowMs)
+			? chooseOwner(claims, currentOwner, previous[0], nowMs, mayKeep ? recorded?.Rivals : [])
 			: (findPrimary(claims, pinned)?.instance.Name ?? lastOwner);
 
 	const ownerClaims = claimsOfOwner(claims, service);
@@ -139,22 +144,24 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 		ownerClaims.length === claims.length ? [] : claims.filter((claim) => !ownerClaims.includes(claim));
 	const refused = losingClaims.map((claim) => ({
 		...claim,
-		problem: describeAddressConflict(service ?? lastOwner ?? "", firstRoute, pinned),
+		problem: describeAddressConflict(service ?? lastOwner ?? "", claim.address as RouteAddress, pinned),
 	}));
-	const owner = ownerRecord(firstRoute, recorded, pinned);
+
+	let owner = ownerRecord(firstRoute, recorded, pinned);
+	if (owner && firstRoute && ownerClaims.length > 0) owner = recordRivals(owner, recorded, firstRoute, losingClaims);
 	return { routes, refused, owner: owner && recordStandbys(owner, claims) };
 }
 
 /**
  * Returns the owner record to store for a place with this route, or undefined if it needs none. A record with a pinned
- * primary is kept even after the route has expired.
+ * primary or with rivals is kept even after the route has expired.
  */
 function ownerRecord(
 	route: Route | undefined,
 	recorded: Owner | undefined,
 	pinned: Primary | undefined,
 ): Owner | undefined {
-	if (route === undefined) return pinned === undefined ? undefined : recorded;
+	if (route === undefined) return pinned === undefined ? afterExpiry(recorded) : recorded;
 	if (route.vacantSinceMs !== undefined) return recorded;
 	// A route for exactly `/` gets no record, because its address would be read back as that of the whole host.
 	if (route.address.wholePath === "/") return undefined;
@@ -354,6 +361,8 @@ function vacantRoutes(
 	numbers: BackendNumbers,
 	nowMs: number,
 ): readonly Route[] {
+	if (recorded?.HasExpired) return [];
+
 	// Without a previous route, as after a restart of the balancer, the route is restored from its owner record.
 	const isRestored = previous.length === 0 && recorded !== undefined && recorded.Primary === undefined;
 	const before = isRestored ? [routeFromOwnerRecord(recorded, numbers)] : previous;

@@ -13,6 +13,10 @@ export interface Owner {
 	readonly Address: string;
 	/** For an internal name with `ROUTE_CALLERS`, the Compose project that the address belongs to. */
 	readonly Project?: string;
+	/** The services that were refused while an owner had instances. They never get the address by themselves. */
+	readonly Rivals?: readonly string[];
+	/** Set if the route has expired. The record then only keeps the rivals out, and any other service may follow. */
+	readonly HasExpired?: true;
 	readonly Primary?: Primary;
 	/**
 	 * The `instanceName` of each instance that has stood by while the primary existed, oldest first. These have other

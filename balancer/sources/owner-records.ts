@@ -30,7 +30,7 @@ export function parseOwner(pair: KvPair): Owner | undefined {
 		const hasProject = typeof Project === "string" && /^[\w.-]+$/.test(Project);
 		const primary = parsePrimary(fields["Primary"]);
 		const pin = primary && { Primary: primary, ...parseSuccession(fields) };
-		const owner = { Service, Address, ...(hasProject && { Project }), ...pin };
+		const owner = { Service, Address, ...(hasProject && { Project }), ...parseRivals(fields), ...pin };
 		return placeName(ownedAddress(owner)) === placeOfKey(pair.Key) ? owner : undefined;
 	} catch (error) {
 		if (error instanceof SyntaxError || error instanceof DiscoError) return undefined;
@@ -42,6 +42,11 @@ function parsePrimary(value: unknown): Primary | undefined {
 	const { Node, Name, IsContainer } = (value ?? {}) as Record<string, unknown>;
 	if (typeof Node !== "string" || typeof Name !== "string") return undefined;
 	return { Node, Name, IsContainer: IsContainer === true };
+}
+
+function parseRivals({ Rivals, HasExpired }: Record<string, unknown>): Pick<Owner, "Rivals" | "HasExpired"> {
+	if (!Array.isArray(Rivals)) return {};
+	return { Rivals: Rivals.filter((name) => typeof name === "string"), ...(HasExpired === true && { HasExpired }) };
 }
 
 function parseSuccession(fields: Record<string, unknown>): Pick<Owner, "Standbys" | "IsPrimaryRemoved"> {

@@ -54,8 +54,8 @@ export class StoredRecords {
 	 * `disco routes move`, is not overwritten.
 	 */
 	#ownersSeenByTable: RouteRecords["owners"] | undefined;
-	/** The stored records that the last table no longer has, which are waiting to be deleted. */
-	readonly #pendingDeletion = new Set<Owner>();
+	/** The stored records whose routes have expired in the last table. They are waiting to be deleted or marked. */
+	readonly #pendingExpiry = new Set<Owner>();
 	#writing: Promise<void> | undefined;
 	/** Resolves when the current series of transactions has finished. */
 	#sending: Promise<unknown> | undefined;
@@ -89,10 +89,16 @@ export class StoredRecords {
 		return users && sets && reserved && owners && { users, sets, reserved, owners };
 	}
 
-	/** Omits the records that are waiting to be deleted, so that they do not bring their routes back. */
+	/** Returns the records of expired routes as they will be stored, so that they do not bring their routes back. */
 	#remainingOwners(): RouteRecords["owners"] | undefined {
-		if (this.#pendingDeletion.size === 0) return this.#owners;
-		return new Map([...(this.#owners ?? [])].filter(([, owner]) => !this.#pendingDeletion.has(owner)));
+		if (this.#pendingExpiry.size === 0) return this.#owners;
+
+		const remaining = new Map<string, Owner>();
+		for (const [place, stored] of this.#owners ?? []) {
+			const owner = this.#pendingExpiry.has(stored) ? this.#desiredOwners.get(place) : stored;
+			if (owner !== undefined) remaining.set(place, owner);
+		}
+		return remaining;
 	}
 
 	/** Follows the keys below `prefix`, and calls `apply` with their names and values whenever they have changed. */
@@ -167,9 +173,10 @@ export class StoredRecords {
 		this.#desiredOwners = owners;
 		this.#ownersSeenByTable = this.#owners;
 
-		this.#pendingDeletion.clear();
+		this.#pendingExpiry.clear();
 		this.#owners?.forEach((owner, place) => {
-			if (!owners.has(place)) this.#pendingDeletion.add(owner);
+			const desired = owners.get(place);
+			if (desired === undefined || (desired.HasExpired && !owner.HasExpired)) this.#pendingExpiry.add(owner);
 		});
 
 		this.#writing ??= this.#writeUntilInSync().finally(() => {
@@ -256,7 +263,8 @@ export class StoredRecords {
 
 function isSameOwner(one: Owner | undefined, other: Owner | undefined): boolean {
 	const pin = (owner: Owner | undefined) => owner?.Primary && [owner.Primary, owner.Standbys, owner.IsPrimaryRemoved];
-	return one?.Service === other?.Service && isDeepStrictEqual(pin(one), pin(other));
+	const details = (owner: Owner | undefined) => [pin(owner), owner?.Rivals, owner?.HasExpired];
+	return one?.Service === other?.Service && isDeepStrictEqual(details(one), details(other));
 }
 
 function readUsers(pair: KvPair): UserList {

@@ -13,6 +13,7 @@ const pairs = Object.entries({
 	"db.internal@a:5432": pinned("a", "m1"),
 	"db.internal@b:5432": pinned("b", "m2"),
 	"db.internal@c:5432": pinned("c", "m1"),
+	"old.example.com": { Address: "old.example.com", Rivals: ["staging"], HasExpired: true },
 }).map(([place, owner], at) => ({
 	Key: routeKeys.owners + place,
 	Value: btoa(JSON.stringify({ Service: "app", ...owner })),
@@ -43,6 +44,7 @@ it.each([
 	["ignores the scheme", "http://shop.example.com", undefined, [route(site, 0)], ["shop.example.com at 11"]],
 	["keeps a route with an instance", site, undefined, [route(site, 1), route("https://blog.example.com", 0)], []],
 	["keeps a route that no balancer reports", site, undefined, [], []],
+	["frees an expired address for its rivals", "old.example.com", undefined, [], ["old.example.com at 15"]],
 	["needs no status for an unknown address", "https://new.example.com", undefined, undefined, []],
 	["removes only the chosen project's name", database, "b", vacantDatabases, ["db.internal@b:5432 at 13"]],
 	["keeps the names of other projects", database, "c", vacantDatabases, []],

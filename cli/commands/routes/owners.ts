@@ -33,7 +33,9 @@ export async function removeVacantRoute(
 	if (records.length === 0) return false;
 
 	const vacant = (await readRoutesAt(client, address, project)).filter(({ Total }) => Total === 0);
-	const removable = records.filter(({ owner }) => vacant.some(({ Project }) => Project === owner.Project));
+	const removable = records.filter(({ owner }) =>
+		owner.HasExpired ? !project || owner.Project === project : vacant.some(({ Project }) => Project === owner.Project),
+	);
 	if (removable.length > 1) {
 		const projects = removable.flatMap(({ owner }) => owner.Project ?? []).join(", ");
 		throw new DiscoError(
