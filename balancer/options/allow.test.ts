@@ -34,7 +34,14 @@ test.each<[string[][] | undefined, unknown, object[]]>([
 	[[["cloudflare"]], [], [{ Clients: [], Peers: cloudflare }]],
 	[[["cloudflare", home], [office]], [office], [{ Clients: [home], Peers: cloudflare }]],
 ])("templates get every list of %j, and compare only Cloudflare with the TCP peer", (lists, Allow, MoreAllow) => {
-	expect(allow.fields?.(lists, emptyContext)).toEqual({ Allow, MoreAllow });
+	expect(allow.fields?.(lists, emptyContext)).toEqual({ Allow, MoreAllow, RelayAllow: [] });
+});
+
+test("each list with lan, and no other, also applies to a relayed visitor", () => {
+	const lan = namedNetworks.get("lan") ?? [];
+	const fields = allow.fields?.([[office], ["lan", home], ["10.0.0.0/8"], ["lan"]], emptyContext);
+
+	expect(fields?.["RelayAllow"]).toEqual([[...lan, home], lan]);
 });
 
 test.each([

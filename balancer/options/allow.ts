@@ -10,6 +10,11 @@ import { invalidOption, parseList, union } from "./values.ts";
  * proxies, and for requests from a trusted proxy, the client's address is that of the visitor behind it.
  */
 const peerNetworkName = "cloudflare";
+/**
+ * A proxy in this network can relay visitors from anywhere. A list with it therefore also applies to a public address
+ * that such a proxy reports. The proxy need not be trusted for that, because its report can only refuse a request.
+ */
+const relayNetworkName = "lan";
 const stringList = sliceOf(stringType);
 
 /**
@@ -43,9 +48,13 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 				Peers: networks(list.filter((name) => name === peerNetworkName)),
 			}));
 
-		return { Allow: networks(first ?? []), MoreAllow };
+		const RelayAllow = lists.filter((list) => list.includes(relayNetworkName)).map(networks);
+		return { Allow: networks(first ?? []), MoreAllow, RelayAllow };
 	},
-	types: { MoreAllow: sliceOf(structType("routes.AllowList", { Clients: stringList, Peers: stringList })) },
+	types: {
+		MoreAllow: sliceOf(structType("routes.AllowList", { Clients: stringList, Peers: stringList })),
+		RelayAllow: sliceOf(stringList),
+	},
 	template,
 };
 

@@ -6,7 +6,7 @@ import { adaptClaimsToTemplate } from "./older-template.ts";
 
 const originalFields = "Allow Auth Users AuthBackend AuthPath LimitRequests Use Rewrite Sticky Compress HoldSeconds";
 const laterFields = `MoreAllow MoreUsers HtpasswdUsers AuthPrefixes AuthHeaders Except BodyMax StripPattern OtherPaths
-	MoreLogins TimeoutSeconds DefaultHSTS PrivateNetworks HasCallers WholePath`;
+	MoreLogins TimeoutSeconds DefaultHSTS PrivateNetworks HasCallers WholePath RelayAllow`;
 const fields = `${originalFields} ${laterFields}`.split(/\s+/);
 const templateOf = (names: readonly string[]) => names.map((name) => `{{ $route.${name} }}\n`).join("");
 const builtIn = templateOf(fields);
@@ -57,6 +57,12 @@ test("missing fields that do not affect access only cause warnings", () => {
 		...claim,
 		warning: expect.stringMatching(/^it needs \.DefaultHSTS.*ROUTE_TIMEOUT needs \.TimeoutSeconds/),
 	});
+});
+
+test("a template that does not look at relayed visitors keeps serving a route for the LAN, with a warning", () => {
+	const claim = claimFor("a.org", { allow: [["lan"]] });
+
+	expect(adapt(claim, "RelayAllow")).toEqual({ ...claim, warning: expect.stringContaining(".RelayAllow") });
 });
 
 test.each<[string, RouteOptions, boolean]>([

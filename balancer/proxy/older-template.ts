@@ -10,6 +10,9 @@ import { isPrivate } from "../routes/private-names.ts";
 const originalFields =
 	/^(?:Allow|Auth|Users|AuthBackend|AuthPath|Limit\w+|Use|Rewrite|Protocol|Headers|Sticky|Compress|HoldSeconds)$/;
 
+/** A template without this field still applies the allow lists to the client, so its routes only get a warning. */
+const relayField = "RelayAllow";
+
 /**
  * Users can "eject" the built-in template to get a copy that they edit. A copy from an older version ignores newer
  * route options, which could leave a route unprotected.
@@ -54,7 +57,8 @@ export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: r
 			if (hasDefaultValue) continue;
 
 			const reason = `needs .${field}, which the balancer's template lacks; eject the template again`;
-			if (rejects || changesAccess) return { ...claim, problem: `its protection ${reason}` };
+			if ((rejects || changesAccess) && field !== relayField)
+				return { ...claim, problem: `its protection ${reason}` };
 			result = withWarning(result, `${label === undefined ? "it" : `ROUTE_${label}`} ${reason}`);
 		}
 

@@ -136,7 +136,7 @@ function describeRejection({ status, isOutsider, backend, method, scheme }: LogL
 	if (backend === "server_names") return "the client did not begin with a TLS handshake";
 	if (backend === "acme") return "the path is not an ACME challenge path";
 	if (isOutsider && route !== undefined && isPrivate(route))
-		return "the name is private, and the client is not in a private network";
+		return "the name is private, and the client or its X-Forwarded-For is not in a private network";
 
 	const { auth, except, leftToOthers, bodyMax, limit, use } = route?.options ?? {};
 	const reasons: readonly (readonly [status: number, option: unknown, text: string])[] = [

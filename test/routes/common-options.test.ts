@@ -109,4 +109,45 @@ describe.each(routeBalancerFlags())("common options, %s", (flag) => {
 			await site.balancer.until("http://net.example.com/", net, question);
 		}
 	});
+
+	test("lan and private names refuse the public visitors of a proxy that is not trusted", async () => {
+		const proxy = site.host.replace(/\d+$/, "7");
+		await register(site.agent.client, "relayed", site.shop, {
+			route: "http://relayed.example.com",
+			route_allow: "lan",
+			route_2: "http://relayed.internal",
+			route_3: "http://office.example.com",
+			route_3_allow: "lan,203.0.113.0/24",
+			route_4: "http://proxy.example.com",
+			route_4_allow: proxy,
+		});
+		const hosts = ["relayed.example.com", "relayed.internal", "office.example.com", "proxy.example.com"];
+		for (const host of hosts) await site.balancer.until(`http://${host}/`, "shop", { from: proxy });
+
+		const [admitted, refused] = [
+			[200, 200, 200, 200],
+			[403, 403, 403, 200],
+		];
+		for (const [visitor, expected] of Object.entries({
+			"192.168.1.7": admitted,
+			"198.51.100.7, 192.168.1.7": admitted,
+			"::ffff:192.168.1.7": admitted,
+			"fd00::7": admitted,
+			"100.64.0.7": admitted,
+			unknown: admitted,
+			"203.0.113.9": [403, 403, 200, 200],
+			"198.51.100.7": refused,
+			"192.168.1.7, 198.51.100.7": refused,
+			"192.168.1.7,198.51.100.7:4711": refused,
+			"::ffff:198.51.100.7": refused,
+			"2001:db8::7": refused,
+		})) {
+			const question = { from: proxy, headers: { "x-forwarded-for": visitor } };
+			const replies = await Promise.all(hosts.map((host) => site.balancer.ask(`http://${host}/`, question)));
+			expect(
+				replies.map(({ status }) => status),
+				visitor,
+			).toEqual(expected);
+		}
+	});
 });

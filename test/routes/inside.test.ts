@@ -78,6 +78,12 @@ test("two projects have the same names, and each reaches only its own", async ()
 		await expect.poll(() => causes(address)).toContain("not in ROUTE_CALLERS");
 });
 
+test("a listed caller may pass on the address of its public visitor", async () => {
+	const headers = { "x-forwarded-for": "198.51.100.7" };
+
+	expect((await m1.balancer.ask("http://api.internal/", { from: blog, headers })).echo?.instance).toBe("blog");
+});
+
 test("a trusted proxy cannot name a container as the caller", async () => {
 	onTestFinished(() => {
 		m1.flags = [];
