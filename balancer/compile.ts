@@ -4,6 +4,7 @@ import { withScope } from "./inside/claims.ts";
 import { adaptClaimsToTemplate } from "./proxy/older-template.ts";
 import type { Claim } from "./routes/labels.ts";
 import { withSchemes } from "./routes/schemes.ts";
+import { withHiddenPaths } from "./routes/second-hosts.ts";
 import { type TableState, type UpdateInput, updateTable } from "./routes/table-updates.ts";
 import { type HostRouters, indexRouters, withTraefikRouters } from "./routes/traefik-routers.ts";
 import type { RouteRecords, RouteTable } from "./routes/types.ts";
@@ -82,7 +83,7 @@ export function compile(input: CompileInput, previous: Compiled | undefined): Co
  */
 function compileHost(declared: readonly Claim[], routers: HostRouters, rules: Rules): readonly Claim[] {
 	const configured = declared.map(rules.applyNginxProxyFiles).map(rules.applyOptionSets);
-	const scoped = configured.map(withScope);
+	const scoped = configured.map((claim) => withHiddenPaths(claim, rules.applyOptionSets)).map(withScope);
 
 	const expanded = withSchemes(scoped);
 	const prioritized = withTraefikRouters(expanded, routers);

@@ -15,6 +15,7 @@ import { forwardAuth } from "./forward-auth.ts";
 import { forwardAuthHeaders } from "./forward-auth-headers.ts";
 import { forwardAuthSends } from "./forward-auth-sends.ts";
 import { headers } from "./headers.ts";
+import { hiddenPaths } from "./hidden-paths.ts";
 import { hold } from "./hold.ts";
 import { httpsOnly } from "./https-only.ts";
 import { leftToOthers } from "./left-to-others.ts";
@@ -46,6 +47,7 @@ const list = {
 	except,
 	exact,
 	leftToOthers,
+	hiddenPaths,
 	limit,
 	cors,
 	auth,

@@ -120,7 +120,8 @@ function addChallengeEntries(entries: Map<string, string>, { table, certificates
  * ambiguous spellings of a path, which could otherwise bypass the route.
  */
 function guardsPaths({ options, isAvailable }: Route): boolean {
-	return !isAvailable || isProtected(options) || options.except !== undefined || options.leftToOthers !== undefined;
+	const { except, leftToOthers, hiddenPaths } = options;
+	return !isAvailable || isProtected(options) || (except ?? leftToOthers ?? hiddenPaths) !== undefined;
 }
 
 /**

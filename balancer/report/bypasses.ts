@@ -6,8 +6,9 @@ import { isPrivate } from "../routes/private-names.ts";
 import type { Route, RouteTable } from "../routes/types.ts";
 
 /**
- * Returns a warning for each route whose protection can be bypassed. For example, `example.com/admin` requires a
- * password, but `www.example.com` sends all paths to the same instance, including `/admin`.
+ * Returns a warning for each route whose protection can be bypassed. For example, `admin.example.com/admin` requires
+ * a password, but `example.com` sends all paths to the same instance, including `/admin`. This covers the routes that
+ * may be meant so, and that `withHiddenPaths` therefore leaves alone.
  */
 export const bypassWarnings = memoizeByObject(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
 	const warnings = new Map<Route, string>();
@@ -41,9 +42,10 @@ function matchesPath({ address }: Route, path: string): boolean {
 
 /** Returns whether a route forwards this path unchanged, for any client. */
 function isOpenAt(route: Route, path: string): boolean {
-	const { redirect, rewrite, exact, except = [] } = route.options;
+	const { redirect, rewrite, exact, except = [], hiddenPaths = [] } = route.options;
 	const leadsElsewhere = (route.redirectTo ?? redirect ?? rewrite ?? exact) !== undefined;
-	const isRestricted = isProtected(route.options) || isPrivate(route) || except.some((start) => path.startsWith(start));
+	const isHidden = except.some((start) => path.startsWith(start)) || hiddenPaths.includes(path);
+	const isRestricted = isProtected(route.options) || isPrivate(route) || isHidden;
 	return route.isAvailable && matchesPath(route, path) && !leadsElsewhere && !isRestricted;
 }
 

@@ -138,12 +138,13 @@ function describeRejection({ status, isOutsider, backend, method, scheme }: LogL
 	if (isOutsider && route !== undefined && isPrivate(route))
 		return "the name is private, and the client or its X-Forwarded-For is not in a private network";
 
-	const { auth, except, leftToOthers, bodyMax, limit, use } = route?.options ?? {};
+	const { auth, except, leftToOthers, hiddenPaths, bodyMax, limit, use } = route?.options ?? {};
 	const reasons: readonly (readonly [status: number, option: unknown, text: string])[] = [
 		[400, true, "the host or the path is malformed or ambiguous"],
 		[401, auth, "no valid user and password (ROUTE_AUTH)"],
 		[404, except, "the path is in ROUTE_EXCEPT"],
 		[404, leftToOthers, "the rule of the Traefik router excludes this path"],
+		[404, hiddenPaths, "the path is protected on another host; add this host to the protected route"],
 		[411, bodyMax, "a large body needs a Content-Length (ROUTE_BODY_MAX)"],
 		[413, bodyMax, "the body is larger than ROUTE_BODY_MAX"],
 		[429, limit, "the client exceeded ROUTE_LIMIT"],

@@ -21,6 +21,8 @@ export interface Claim {
 	readonly order?: readonly string[];
 	/** The target of the redirect, if this is the claim for one of the hosts in `ROUTE_REDIRECT_FROM`. */
 	readonly redirectTo?: RouteAddress;
+	/** All claims of the instance for HTTP. Absent unless one for another host has a path with options. */
+	readonly siblings?: readonly Claim[];
 	/** Why the instance cannot serve the address. */
 	readonly problem?: string;
 	/** Whether the problem is that the host is reserved for other services. */
@@ -56,9 +58,21 @@ export function parseClaims(instance: RouteInstance, readsFabioTags: boolean): r
 	const addressProblem = protectiveClaims.find(({ address }) => address === undefined)?.problem;
 
 	// A claim that already has a problem keeps it, because the spread comes last.
-	return claimsByRoute
-		.flat()
-		.map((claim) => (addressProblem === undefined ? claim : { problem: addressProblem, ...claim }));
+	return withSiblings(
+		claimsByRoute.flat().map((claim) => (addressProblem === undefined ? claim : { problem: addressProblem, ...claim })),
+	);
+}
+
+/** Hosts are compiled separately, so a claim carries the other claims that may affect it (see `withHiddenPaths`). */
+function withSiblings(claims: readonly Claim[]): readonly Claim[] {
+	const siblings = claims.filter(({ address, redirectTo }) => address?.scheme.startsWith("http") && !redirectTo);
+	const paths = siblings.filter(
+		({ address, options, problem }) => address?.path && (problem !== undefined || Object.keys(options).length > 0),
+	);
+
+	const isAffected = (claim: Claim) =>
+		paths.some(({ address }) => address?.host !== claim.address?.host) && siblings.includes(claim);
+	return claims.map((claim) => (isAffected(claim) ? { ...claim, siblings } : claim));
 }
 
 /** Groups the route labels in an instance's Meta by route. */

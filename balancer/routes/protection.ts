@@ -82,6 +82,11 @@ export function canServeWith(claim: Claim, applied: RouteOptions): boolean {
 	);
 }
 
+function optionName({ key, label }: Option): string {
+	if (label !== undefined) return `ROUTE_${label}`;
+	return key === "hiddenPaths" ? "the protected paths of another host" : "Traefik's rules";
+}
+
 /** Returns a warning if the instances of a route require different protection. */
 export function describeDisagreement({ claims }: Route): string | undefined {
 	const [first, ...others] = claims.filter(({ problem }) => problem === undefined);
@@ -92,7 +97,7 @@ export function describeDisagreement({ claims }: Route): string | undefined {
 		const differing = [...used].filter(({ key }) => !isDeepStrictEqual(first.options[key], options[key]));
 		if (differing.length === 0) continue;
 
-		const labels = differing.map(({ label }) => (label === undefined ? "Traefik's rules" : `ROUTE_${label}`));
+		const labels = differing.map(optionName);
 		return `${shortInstanceName(first.instance)} and ${shortInstanceName(instance)} disagree about ${labels.join(", ")}; give all instances the same labels`;
 	}
 	return undefined;

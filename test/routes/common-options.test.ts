@@ -150,4 +150,23 @@ describe.each(routeBalancerFlags())("common options, %s", (flag) => {
 			).toEqual(expected);
 		}
 	});
+
+	test("a second domain hides a path that only the first one protects, and serves all others", async () => {
+		await register(site.agent.client, "two", site.shop, {
+			route: "http://first.example.com,http://second.example.com",
+			route_2: "http://first.example.com/my/admin",
+			route_2_allow: "192.0.2.1",
+		});
+		await site.balancer.until("http://first.example.com/my/admin", 403);
+		await site.balancer.until("http://second.example.com/", "shop");
+
+		const status = async (path: string) => (await site.balancer.ask(`http://second.example.com${path}`)).status;
+		for (const path of ["/my/admin", "/my/admin/users", "//My/%61dmin;x", "/my;x/admin", "/my\\admin", "/./my/admin"])
+			expect(await status(path), path).toBe(404);
+		expect(await status("/my;%2fx/admin")).toBe(400);
+		for (const path of ["/my", "/my/admin-guide", "/other/my/admin"]) expect(await status(path), path).toBe(200);
+
+		const { Warnings } = await site.balancer.report("http://first.example.com/my/admin", "two");
+		expect(Warnings).toBeUndefined();
+	});
 });

@@ -40,10 +40,11 @@ export function redirectWithinRoute(
 }
 
 /** Returns whether the route's options keep visitors from this path, with the rules of the options' templates. */
-function isExcluded(path: string, { exact, except = [], leftToOthers }: RouteOptions): boolean {
+function isExcluded(path: string, { exact, except = [], leftToOthers, hiddenPaths = [] }: RouteOptions): boolean {
 	const { except: otherPaths = [], only = [] } = leftToOthers ?? {};
 	if (exact !== undefined && path !== exact) return true;
 	if (only.length > 0 && !only.some((prefix) => path.startsWith(prefix))) return true;
+	if (hiddenPaths.some((hidden) => `${lookupPath(path)}/`.startsWith(`${hidden}/`))) return true;
 
 	return [...except, ...otherPaths].some((prefix) => lookupPath(path).startsWith(prefix));
 }
