@@ -13,6 +13,7 @@ import { templateFunctions } from "../../balancer/proxy/template-functions.ts";
 import { parseClaims } from "../../balancer/routes/labels.ts";
 import { privateNetworks } from "../../balancer/routes/private-names.ts";
 import { withSchemes } from "../../balancer/routes/schemes.ts";
+import { withHiddenPaths } from "../../balancer/routes/second-hosts.ts";
 import { buildTable } from "../../balancer/routes/table.ts";
 import type { RouteTable } from "../../balancer/routes/types.ts";
 import { createOptionSetApplier } from "../../balancer/routes/with-sets.ts";
@@ -78,6 +79,7 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 			instances
 				.flatMap((each) => parseClaims(each, false))
 				.map(applySets)
+				.map((claim) => withHiddenPaths(claim, applySets))
 				.map(withScope),
 		),
 		records: { users: knownUsers, reserved: new Map(), owners: new Map() },
