@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { externalNode } from "../protocol/routes/index.ts";
+import { withScope } from "./inside/claims.ts";
+import { closedRoutes } from "./inside/other-projects.ts";
 import { parseUsers } from "./options/auth-users.ts";
 import { buildBackend, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
@@ -40,7 +42,7 @@ function buildTestTable(
 	records: Partial<RouteRecords> = {},
 ): RouteTable {
 	return buildTable({
-		claims: instances.flatMap((one) => parseClaims(one, true)),
+		claims: instances.flatMap((one) => parseClaims(one, true)).map((claim) => (claim.options.callers ? withScope(claim) : claim)),
 		records: { users, reserved: new Map(), owners: previous?.owners ?? new Map(), ...records },
 		settings: { kind: "haproxy", tcpPorts: [5432], partials: new Set(["cors"]) },
 		previous: previous?.routes ?? new Map(),
@@ -165,6 +167,30 @@ describe("owners", () => {
 	test("a service that changes its scheme leaves no route behind", () => {
 		const before = buildTestTable([instance("web", { route: "http://a.test" })]);
 		expect(summary(buildTestTable([instance("web", { route: "a.test" })], before))).toEqual(["https://a.test/ web 1"]);
+	});
+});
+
+describe("an internal name without ROUTE_CALLERS", () => {
+	const api = (name: string, disco_project: string, labels = {}) =>
+		instance(name, { route: "http://api.internal", disco_project, ...labels });
+	const shop = api("shop-api", "shop");
+	const closedTo = (table: RouteTable) => closedRoutes(table).flatMap(({ projects }) => projects);
+
+	test.each([{}, { route_callers: "project" }])("stays closed to a project that has claimed it with %j", (labels) => {
+		const both = buildTestTable([shop, api("blog-api", "blog", labels)]);
+		const later = buildTestTable([shop], buildTestTable([shop], both), 700_000);
+		expect([both, later].map(closedTo)).toEqual([["blog"], ["blog"]]);
+	});
+
+	test("stays open to the projects that serve it, and to one with another path", () => {
+		const others = [api("second", "shop"), api("shop-api", "m2"), api("v2", "blog", { route: "api.internal/v2" })];
+		expect(closedTo(buildTestTable([shop, ...others]))).toEqual([]);
+	});
+
+	test("opens for a project that takes it over", () => {
+		const blog = api("blog-api", "blog");
+		const reserved = new Map([["api.internal", ["blog-api"]]]);
+		expect(closedTo(buildTestTable([shop, blog], buildTestTable([shop, blog]), 0, { reserved }))).toEqual([]);
 	});
 });
 

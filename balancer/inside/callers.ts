@@ -2,11 +2,14 @@ import { groupBy } from "../../lib/collections/group-by.ts";
 import type { Caller } from "../../protocol/catalog/container-instances.ts";
 import { routeAddressText } from "../../protocol/routes/index.ts";
 import type { Route } from "../routes/types.ts";
+import type { ClosedRoute } from "./other-projects.ts";
 
 /** Describes which containers on this machine ("callers") may use which routes with internal names. */
 export interface CallerAccess {
 	/** The routes of each caller. Callers without routes are included. */
 	readonly routesByCaller: ReadonlyMap<Caller, readonly Route[]>;
+	/** The routes without `ROUTE_CALLERS` that some projects must not reach. */
+	readonly closed: readonly ClosedRoute[];
 	/** By route key: the reason why a caller is rejected even though the route lists it. */
 	readonly conflicts: ReadonlyMap<string, string>;
 }
@@ -16,7 +19,7 @@ export interface CallerAccess {
  * `ROUTE_CALLERS`. If a caller may use several routes that the balancer cannot tell apart, it gets none of them, and
  * the conflict is reported.
  */
-export function computeAccess(scopedRoutes: readonly Route[], callers: readonly Caller[]): CallerAccess {
+export function computeAccess(scopedRoutes: readonly Route[], callers: readonly Caller[], closed: readonly ClosedRoute[] = []): CallerAccess {
 	const grants = scopedRoutes.flatMap((route) => admittedNames(route).map((name) => ({ name, route })));
 	const grantsByCallerName = groupBy(grants, ({ name }) => name);
 
@@ -41,7 +44,7 @@ export function computeAccess(scopedRoutes: readonly Route[], callers: readonly 
 		routesByCaller.set(caller, chosen);
 	}
 
-	return { routesByCaller, conflicts };
+	return { routesByCaller, closed, conflicts };
 }
 
 /**

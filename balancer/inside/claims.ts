@@ -1,8 +1,18 @@
 import { projectKey } from "../../protocol/catalog/container-instances.ts";
+import type { RouteAddress } from "../../protocol/routes/index.ts";
 import type { Claim } from "../routes/labels.ts";
 
 /** The scope of a container that is not in a Compose project. */
 const noProject = "-";
+
+/** Returns the Compose project of an instance with an internal name; undefined outside Compose. */
+export function projectOf({ Meta }: Claim["instance"]): string | undefined {
+	return /^\w[\w.-]*$/.exec(Meta[projectKey] ?? "")?.[0];
+}
+
+export function isInternalHttpName({ scheme, host }: RouteAddress): boolean {
+	return scheme.startsWith("http") && host.endsWith(".internal") && !host.startsWith("*");
+}
 
 /**
  * If a claim (an instance's request for a route) is restricted to certain callers, adds the instance's Compose project
@@ -24,7 +34,7 @@ export function withScope(claim: Claim): Claim {
 			...claim,
 		};
 
-	const [scope = noProject] = /^\w[\w.-]*$/.exec(instance.Meta[projectKey] ?? "") ?? [];
+	const scope = projectOf(instance) ?? noProject;
 	// The keyword `project` means the container's own project, so it matches no caller outside Compose.
 	const admitsNoCaller = scope === noProject && callers.every((name) => /^project(?:\/|$)/.test(name));
 

@@ -28,13 +28,14 @@ function parseInternalKey(key: string): Entry | undefined {
  * - `caller://IP/`: marks the container as known. Requests from unknown addresses wait briefly for this entry.
  * - `URL`: `forbidden`, which rejects all other clients.
  */
-export function addCallerEntries(entries: Map<string, string>, { routesByCaller }: CallerAccess): void {
+export function addCallerEntries(entries: Map<string, string>, { routesByCaller, closed }: CallerAccess): void {
 	const internalEntries = [...entries.keys()].map(parseInternalKey).filter((entry) => entry !== undefined);
 	const byScopeAndHost = groupBy(internalEntries, ({ scope = "", host }) => `${scope}@${host}`);
 
-	for (const [{ addresses }, routes] of routesByCaller) {
+	for (const [{ addresses, project }, routes] of routesByCaller) {
 		const callerEntries = new Map<string, string | undefined>();
 		const httpRoutes = routes.filter(({ address }) => address.scheme !== "tcp");
+		const closedRoutes = closed.flatMap(({ route, projects }) => (projects.includes(project) ? route : []));
 
 		// The map matches by prefix, so a permitted path would also cover the longer paths of other routes on that host. To
 		// prevent that, first forbid all of the project's routes on the host, and then copy the unrestricted routes.
@@ -42,10 +43,13 @@ export function addCallerEntries(entries: Map<string, string>, { routesByCaller 
 			const projectEntries = byScopeAndHost.get(`${address.scope}@${address.host}`) ?? [];
 			for (const { url } of projectEntries) callerEntries.set(url, "forbidden");
 		}
-		for (const { address } of httpRoutes) {
+		for (const { address } of [...httpRoutes, ...closedRoutes]) {
 			const unrestrictedEntries = byScopeAndHost.get(`@${address.host}`) ?? [];
 			for (const { url, key } of unrestrictedEntries) callerEntries.set(url, entries.get(key));
 		}
+
+		for (const { key } of closedRoutes)
+			for (const scheme of ["http", "https"]) callerEntries.set(key.replace(/^\w+/, scheme), "forbidden");
 
 		// Then add the caller's own routes, which overwrite those entries.
 		for (const { key, address } of routes) {

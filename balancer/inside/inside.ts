@@ -3,6 +3,7 @@ import type { RouteTable } from "../routes/types.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import type { LocalView } from "../sources/local-containers.ts";
 import { type CallerAccess, computeAccess } from "./callers.ts";
+import { closedRoutes } from "./other-projects.ts";
 
 /** How often the ports are tested again. */
 const portCheckMs = 2_000;
@@ -63,7 +64,8 @@ export class InternalNames {
 		const requiredPorts = new Set(gateway === "" ? [] : tcpPorts.slice(0, portsMax));
 		if (reservedPort !== undefined) requiredPorts.delete(reservedPort);
 		this.#listeners = [...requiredPorts].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
-		if (scopedRoutes.length === 0) return undefined;
+		const closed = local === undefined ? [] : closedRoutes(table);
+		if (scopedRoutes.length === 0 && closed.length === 0) return undefined;
 
 		const ports = this.#ports.free
 			.filter(({ host, port }) => host === gateway && requiredPorts.has(port))
@@ -71,7 +73,7 @@ export class InternalNames {
 		const isPending = this.#hasUntestedPorts(ports.length);
 		if (isPending) this.#wake.abort();
 
-		const access = computeAccess(scopedRoutes, callers);
+		const access = computeAccess(scopedRoutes, callers, closed);
 		const problems = new Map(access.conflicts);
 		const skipReason = gateway === "" ? "docker0 has no address; set DISCO_GATEWAY" : `the limit is ${portsMax} ports`;
 

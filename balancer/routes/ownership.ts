@@ -5,6 +5,7 @@ import {
 	routeAddressText,
 	wildcardForHost,
 } from "../../protocol/routes/index.ts";
+import { isInternalHttpName } from "../inside/claims.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "./instance.ts";
 import type { Claim } from "./labels.ts";
@@ -161,5 +162,7 @@ export function describeAddressConflict(owner: string, address: RouteAddress, pi
 	if (pinned !== undefined) return `${reason}, and ${describePin(pinned)}`;
 
 	const project = address.scope === undefined ? "" : `-project=${address.scope} `;
-	return `${reason}; to hand it over, stop ${owner} and run "disco routes remove ${project}${routeAddressText(address)}"`;
+	const handOver = `to hand it over, stop ${owner} and run "disco routes remove ${project}${routeAddressText(address)}"`;
+	if (address.scope !== undefined || !isInternalHttpName(address)) return `${reason}; ${handOver}`;
+	return `${reason}; to give another Compose project its own name, set ROUTE_CALLERS=project there; ${handOver}`;
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { externalNode, type RouteAddress, routeAddressText } from "../../protocol/routes/index.ts";
+import { recordOtherProjects } from "../inside/other-projects.ts";
 import type { RouteOptions } from "../options/list.ts";
 import { checkClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";
@@ -72,6 +73,7 @@ export function buildTable(input: TableInput): RouteTable {
 	}
 
 	refuseShadowingRoutes(routes, refused);
+	recordOtherProjects(owners, input.records.owners, { routes, refused });
 	const authServices = assignAuthBackends(routes, numbers);
 	for (const route of routes.values()) expiresAtMs = Math.min(expiresAtMs, nextVacancyChangeMs(route, nowMs));
 

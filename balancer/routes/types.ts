@@ -15,6 +15,8 @@ export interface Owner {
 	readonly Project?: string;
 	/** The services that were refused while an owner had instances. They never get the address by themselves. */
 	readonly Rivals?: readonly string[];
+	/** For an internal name without `ROUTE_CALLERS`, the other Compose projects that have claimed it. */
+	readonly OtherProjects?: readonly string[];
 	/** Set if the route has expired. The record then only keeps the rivals out, and any other service may follow. */
 	readonly HasExpired?: true;
 	readonly Primary?: Primary;

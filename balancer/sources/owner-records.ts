@@ -44,9 +44,13 @@ function parsePrimary(value: unknown): Primary | undefined {
 	return { Node, Name, IsContainer: IsContainer === true };
 }
 
-function parseRivals({ Rivals, HasExpired }: Record<string, unknown>): Pick<Owner, "Rivals" | "HasExpired"> {
-	if (!Array.isArray(Rivals)) return {};
-	return { Rivals: Rivals.filter((name) => typeof name === "string"), ...(HasExpired === true && { HasExpired }) };
+function parseRivals(fields: Record<string, unknown>): Pick<Owner, "Rivals" | "OtherProjects" | "HasExpired"> {
+	const { Rivals, OtherProjects, HasExpired } = fields;
+	const names = (list: readonly unknown[]) => list.filter((name) => typeof name === "string");
+	return {
+		...(Array.isArray(Rivals) && { Rivals: names(Rivals), ...(HasExpired === true && { HasExpired }) }),
+		...(Array.isArray(OtherProjects) && { OtherProjects: names(OtherProjects) }),
+	};
 }
 
 function parseSuccession(fields: Record<string, unknown>): Pick<Owner, "Standbys" | "IsPrimaryRemoved"> {

@@ -263,7 +263,7 @@ export class StoredRecords {
 
 function isSameOwner(one: Owner | undefined, other: Owner | undefined): boolean {
 	const pin = (owner: Owner | undefined) => owner?.Primary && [owner.Primary, owner.Standbys, owner.IsPrimaryRemoved];
-	const details = (owner: Owner | undefined) => [pin(owner), owner?.Rivals, owner?.HasExpired];
+	const details = (owner: Owner | undefined) => [pin(owner), owner?.Rivals, owner?.OtherProjects, owner?.HasExpired];
 	return one?.Service === other?.Service && isDeepStrictEqual(details(one), details(other));
 }
 

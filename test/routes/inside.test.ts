@@ -124,6 +124,25 @@ test("a caller that is not known yet does not get the open name of another proje
 	expect((await request).echo?.instance).toBe("own");
 });
 
+test("a project that has claimed an open name never reaches another project's service by it", async () => {
+	const route = "http://search.internal";
+	await m1.run("shop-search", await application("shop"), { route, disco_project: "shop" });
+	await m1.balancer.until(`${route}/`, "shop", { from: blog });
+
+	await m1.run("blog-search", await application("blog"), { route, disco_project: "blog" });
+	await m1.balancer.until(`${route}/`, 403, { from: blog });
+	const record = async () => (await readOwners(agent().client)).find(({ owner }) => owner.Address === route)?.owner;
+	await expect.poll(record).toMatchObject({ OtherProjects: ["blog"] });
+
+	await m1.remove("blog-search");
+	await expect.poll(async () => JSON.stringify((await m1.balancer.status()).Balancer)).not.toContain("blog-search");
+	const replies = await Promise.all([blog, web, billing].map((from) => m1.balancer.ask(`${route}/`, { from })));
+	expect(replies.map(({ echo, status }) => echo?.instance ?? status)).toEqual([403, "shop", "shop"]);
+
+	await m1.run("blog-search", await application("blog"), { route, route_callers: "project", disco_project: "blog" });
+	await m1.balancer.until(`${route}/`, "blog", { from: blog });
+});
+
 test("a ban hits visitors, but not containers that call an internal name", async () => {
 	await m1.run("open", await application("open"), { route: "http://search.internal" });
 	await m1.balancer.until("http://search.internal/", "open", { from: blog });
