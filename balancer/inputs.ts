@@ -13,6 +13,7 @@ import { buildSnapshot, httpsHosts, type Snapshot, type SnapshotInput } from "./
 import { backendNumbersByKey } from "./routes/table.ts";
 import type { RouteTable } from "./routes/types.ts";
 import type { RoutesConfig } from "./settings/index.ts";
+import { leftPortsFile } from "./sources/left-ports.ts";
 import { findPortConflict } from "./sources/listeners.ts";
 import { Machine } from "./sources/machine.ts";
 import { usablePartials } from "./sources/partials.ts";
@@ -221,5 +222,9 @@ function createWebPorts(
 
 	// HAProxy itself may have the port for HTTPS, for a name such as `tcp://vault.internal:443`.
 	const findConflict = () => findPortConflict(config, "web", (port) => proxy.hasPort(port));
-	return new WebPorts({ hadPorts, isTakeover: start !== "fresh" }, { ...dependencies, findConflict });
+
+	const ports = config.httpPort === 80 && config.httpsPort === 443 ? "usual" : "others";
+	const named = environment["DISCO_HTTP_PORT"] && environment["DISCO_HTTPS_PORT"] ? ports : undefined;
+	const mark = leftPortsFile(config.dataDir);
+	return new WebPorts({ hadPorts, isTakeover: start !== "fresh", named }, { ...dependencies, findConflict, mark });
 }

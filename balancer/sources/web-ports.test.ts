@@ -2,6 +2,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { FakeClock } from "../../lib/env/testing/fake-clock.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { parseRouteAddress } from "../../protocol/routes/index.ts";
+import { scratchDir } from "../../test/support/scratch.ts";
+import { type LeftPortsMark, leftPortsFile } from "./left-ports.ts";
 import { WebPorts } from "./web-ports.ts";
 
 const conflict = { Code: "port-in-use", Text: "port 80 is in use" } as const;
@@ -10,13 +12,21 @@ const shop = route("shop.example.com");
 const vacantShop = route("shop.example.com", 0);
 const api = route("http://api.internal");
 
-function startPorts({ hadPorts = false, isTakeover = false, isInUse = false } = {}) {
+interface Setup {
+	readonly hadPorts?: boolean;
+	readonly isTakeover?: boolean;
+	readonly isInUse?: boolean;
+	readonly named?: "usual" | "others";
+	readonly mark?: LeftPortsMark;
+}
+
+function startPorts({ hadPorts = false, isTakeover = false, isInUse = false, named, mark = leftPortsFile(scratchDir().path()) }: Setup = {}) {
 	const clock = new FakeClock();
 	const other = { isInUse };
 	const findConflict = vi.fn(async () => (other.isInUse ? conflict : undefined));
 	const [error, onChange] = [vi.fn(), vi.fn()];
 	const log = { ...silentLogger, error };
-	const ports = new WebPorts({ hadPorts, isTakeover }, { clock, log, findConflict, onChange });
+	const ports = new WebPorts({ hadPorts, isTakeover, named }, { clock, log, findConflict, mark, onChange });
 
 	const stop = new AbortController();
 	const running = ports.run(stop.signal);
@@ -31,7 +41,7 @@ function startPorts({ hadPorts = false, isTakeover = false, isInUse = false } = 
 			clock.advance(500);
 		}
 	}
-	return { ports, clock, other, pass, findConflict, error, onChange, running };
+	return { ports, clock, other, pass, findConflict, error, onChange, running, mark };
 }
 
 test.each([
@@ -63,8 +73,17 @@ test("a partial opens the ports, which then stay open", async () => {
 	expect(ports.isOpen).toBe(true);
 });
 
-test("only a public route with an instance takes the ports of a server that has stopped", async () => {
-	const { ports, other, pass } = startPorts({ hadPorts: true, isInUse: true });
+/** Lets another server have the ports for a while, and returns the mark that this leaves. */
+async function markOfOtherServer(): Promise<LeftPortsMark> {
+	const { pass, mark } = startPorts({ isInUse: true });
+	await pass(10);
+	return mark;
+}
+
+const left = { Code: "port-in-use", Advice: expect.stringContaining("to 80 and 443") };
+
+test.each([false, true])("no route takes the ports of a server that has stopped (had them: %s)", async (hadPorts) => {
+	const { ports, other, pass } = startPorts({ hadPorts, isInUse: true });
 	await pass(10);
 	other.isInUse = false;
 
@@ -72,14 +91,56 @@ test("only a public route with an instance takes the ports of a server that has 
 	await pass(10);
 	expect(ports).toMatchObject({ isOpen: false, isPending: false, isYielding: true, problem: undefined });
 
-	other.isInUse = true;
-	ports.request([api, shop], false);
-	await pass(1);
-	expect(ports).toMatchObject({ isOpen: false, isYielding: false, problem: conflict });
+	ports.request([api, shop], true);
+	await pass(10);
+	expect(ports).toMatchObject({ isOpen: false, isYielding: false, problem: left });
+});
+
+test.each<[string, Setup]>([
+	["after a reboot", {}],
+	["after it has served at other ports", { hadPorts: true, isTakeover: true }],
+])("does not even test another server's ports %s", async (_, start) => {
+	const { ports, pass, findConflict } = startPorts({ ...start, mark: await markOfOtherServer() });
+	ports.request([shop], false);
+	await pass(10);
+
+	expect(ports).toMatchObject({ isOpen: false, isPending: false, problem: left });
+	expect(findConflict).not.toHaveBeenCalled();
+});
+
+test.each([
+	["usual", false],
+	["others", true],
+] as const)("named ports (%s) are taken as soon as they are free; the mark stays: %s", async (named, isSet) => {
+	const { ports, other, pass, mark } = startPorts({ named, isInUse: true, mark: await markOfOtherServer() });
+	ports.request([shop], false);
+	await pass(10);
+	expect(ports).toMatchObject({ isOpen: false, problem: conflict });
 
 	other.isInUse = false;
 	await pass(1);
-	expect(ports).toMatchObject({ isOpen: true, problem: undefined });
+	expect([ports.isOpen, mark.isSet()]).toEqual([true, isSet]);
+});
+
+test("sites get their ports back from a program that was faster after a reboot", async () => {
+	const { ports, other, pass, mark } = startPorts({ hadPorts: true, isInUse: true });
+	ports.request([shop], false);
+	await pass(10);
+
+	other.isInUse = false;
+	await pass(1);
+	expect([ports.isOpen, mark.isSet()]).toEqual([true, false]);
+});
+
+test("a mark that cannot be written is reported, and the ports are left nevertheless", async () => {
+	const { ports, other, pass, error } = startPorts({ isInUse: true, mark: leftPortsFile(scratchDir().path("gone")) });
+	await pass(10);
+	expect(error).toHaveBeenCalledWith(expect.stringContaining("ENOENT"));
+
+	other.isInUse = false;
+	ports.request([shop], false);
+	await pass(1);
+	expect(ports.isOpen).toBe(false);
 });
 
 test("a route that was only tried does not take the ports later", async () => {
@@ -104,7 +165,7 @@ test("an internal name gets the ports that a previous HAProxy held for a moment"
 });
 
 test("reports a conflict once, and only if a public route needs the ports", async () => {
-	const { ports, other, pass, error, onChange } = startPorts({ isInUse: true });
+	const { ports, other, pass, error, onChange } = startPorts({ isInUse: true, named: "usual" });
 	const calls = () => [error, onChange].map(({ mock }) => mock.calls.length);
 	await pass(10);
 	expect([calls(), ports.isYielding]).toEqual([[0, 1], false]);

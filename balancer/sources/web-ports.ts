@@ -1,16 +1,25 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
+import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ToolProblem } from "../../protocol/api/index.ts";
 import type { Route } from "../routes/types.ts";
+import type { LeftPortsMark } from "./left-ports.ts";
 
 const pollMs = 500;
 /** A shorter conflict can come from a previous HAProxy that is still exiting. */
 const conflictsOfOtherServer = 10;
 
+const leftProblem: ToolProblem = {
+	Code: "port-in-use",
+	Text: "port 80 or 443 was in use by another program and is left to it, so no route is served",
+	Advice:
+		"to keep that program, move the balancer with DISCO_HTTP_PORT and DISCO_HTTPS_PORT; to replace it, stop it and set these variables to 80 and 443",
+};
+
 /**
  * - `none`: the ports stay closed.
- * - `optional`: they are opened unless they belong to another server.
- * - `required`: they are opened as soon as they are free.
+ * - `optional`: they are opened if possible.
+ * - `required`: it is a problem if they cannot be opened.
  */
 type Need = "none" | "optional" | "required";
 
@@ -19,24 +28,31 @@ interface Start {
 	readonly hadPorts: boolean;
 	/** Whether the HAProxy with that file is still serving. */
 	readonly isTakeover: boolean;
+	/** Set if the user has named both ports: as 80 and 443 (`usual`), or as others. */
+	readonly named: "usual" | "others" | undefined;
 }
 
 interface Dependencies {
 	readonly clock: Clock;
 	readonly log: Logger;
 	readonly findConflict: () => Promise<ToolProblem | undefined>;
+	readonly mark: LeftPortsMark;
 	readonly onChange: () => void;
 }
 
 /**
  * Decides when disco-edge opens its ports for HTTP and HTTPS. They may belong to the machine's own web server, which
  * could not start again if disco took them during its restart. So they stay closed until a public route has an
- * instance. Once open, they stay open until HAProxy stops.
+ * instance, and for good if another server has had them, unless the user names them. Once open, they stay open until
+ * HAProxy stops.
  */
 export class WebPorts {
 	readonly #hadPorts: boolean;
+	readonly #named: Start["named"];
 	readonly #deps: Dependencies;
 	#isOpen: boolean;
+	/** Whether the ports belong to another server, even while that is stopped. */
+	#isLeft: boolean;
 	#need: Need = "none";
 	/** The need for which the ports were last tested. */
 	#testedNeed: Need | undefined;
@@ -44,10 +60,12 @@ export class WebPorts {
 	#conflictCount = 0;
 	#wake = () => {};
 
-	constructor({ hadPorts, isTakeover }: Start, deps: Dependencies) {
+	constructor({ hadPorts, isTakeover, named }: Start, deps: Dependencies) {
 		this.#hadPorts = hadPorts;
+		this.#named = named;
 		this.#deps = deps;
-		this.#isOpen = hadPorts && isTakeover;
+		this.#isLeft = named === undefined && deps.mark.isSet();
+		this.#isOpen = hadPorts && isTakeover && !this.#isLeft;
 	}
 
 	/** Whether the configuration file should have the ports. */
@@ -97,28 +115,49 @@ export class WebPorts {
 				this.#wake = resolve;
 			});
 			await this.#test();
-			if (this.#isOpen) return;
+			if (this.#isOpen) break;
 
 			// Test no more often than necessary, because each test occupies a free port for a moment.
-			const isWaiting = this.#conflict !== undefined && (this.#need === "required" || !this.#hasOtherServer);
+			const isWaiting = this.#conflict !== undefined && !this.#isLeft && (this.#need !== "none" || this.#mayLeave);
 			await (isWaiting ? pause(pollMs, this.#deps.clock, signal) : woken);
+		}
+
+		if (this.#isOpen && this.#named === "usual") this.#changeMark("clear");
+	}
+
+	/** Sites that had the ports before a restart get them back from a program that was only faster. */
+	get #mayLeave(): boolean {
+		return this.#named === undefined && !(this.#hadPorts && this.#need === "required");
+	}
+
+	#changeMark(change: "set" | "clear"): void {
+		try {
+			this.#deps.mark[change]();
+		} catch (error) {
+			this.#deps.log.error(`cannot record which program has ports 80 and 443: ${errorMessage(error)}`);
 		}
 	}
 
-	get #hasOtherServer(): boolean {
-		return this.#conflictCount >= conflictsOfOtherServer;
+	async #findConflict(): Promise<ToolProblem | undefined> {
+		if (this.#isLeft) return leftProblem;
+
+		const conflict = await this.#deps.findConflict();
+		this.#conflictCount = conflict === undefined ? 0 : this.#conflictCount + 1;
+		if (conflict === undefined || !this.#mayLeave) return conflict;
+		if (this.#conflictCount < conflictsOfOtherServer) return { ...conflict, Advice: leftProblem.Advice };
+
+		this.#isLeft = true;
+		this.#changeMark("set");
+		return leftProblem;
 	}
 
 	async #test(): Promise<void> {
-		const { findConflict, log, onChange } = this.#deps;
+		const { log, onChange } = this.#deps;
 		const need = this.#need;
 
-		// Another server keeps its ports while it is stopped.
-		const keepsConflict = this.#hasOtherServer && need !== "required";
-		const conflict = keepsConflict ? this.#conflict : await findConflict();
+		const conflict = await this.#findConflict();
 		const hasChanged = need !== this.#testedNeed || conflict?.Text !== this.#conflict?.Text;
 
-		if (conflict !== undefined) this.#conflictCount++;
 		this.#conflict = conflict;
 		this.#testedNeed = need;
 		this.#isOpen = conflict === undefined && need !== "none" && need === this.#need;

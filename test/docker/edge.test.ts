@@ -152,7 +152,7 @@ it("is unhealthy while another program has port 80", async () => {
 	await eventually("the shop is back", async () => (await visit()) === shop, 60_000);
 }, 180_000);
 
-it("leaves ports 80 and 443 to the machine's own web server until a public route has an instance", async () => {
+it("leaves ports 80 and 443 to the machine's own web server until they are named", async () => {
 	await machine.remove("edge-shop");
 	const other = createServer((_, response) => response.writeHead(204).end());
 	const startOther = () => once(other.listen(80, "0.0.0.0"), "listening");
@@ -166,10 +166,17 @@ it("leaves ports 80 and 443 to the machine's own web server until a public route
 
 	shop = await machine.run("edge-shop", "-e", "SERVICE_5000_ROUTE=shop.test,http://plain.test");
 	const readStatus = async () => (await outcome("docker", ["exec", "disco", "disco", "status"])).stdout;
-	await eventually("the status names the variable", async () => (await readStatus()).includes("DISCO_HTTP_PORT"));
+	const isLeft = async () => /is left to it.*DISCO_HTTP_PORT/s.test(await readStatus());
+	await eventually("the status names the variable", isLeft);
 	expect(await visit()).toBe("204");
 
 	other.close();
+	await machine.docker("restart", "disco");
+	await eventually("disco remembers the other server", isLeft, 60_000);
+	expect(await succeed("ss", ["-Hlntu"])).not.toMatch(/:(80|443)\s/);
+
+	await machine.docker("rm", "-f", "disco");
+	await machine.start([], [...machine.socketOptions, "-e", "DISCO_HTTP_PORT=80", "-e", "DISCO_HTTPS_PORT=443"]);
 	await machine.answers("shop.test", shop);
 	expect(await machine.logs()).toContain("disco-edge: serving HTTP on port 80, HTTPS on 443");
 }, 180_000);
