@@ -42,7 +42,9 @@ function buildTestTable(
 	records: Partial<RouteRecords> = {},
 ): RouteTable {
 	return buildTable({
-		claims: instances.flatMap((one) => parseClaims(one, true)).map((claim) => (claim.options.callers ? withScope(claim) : claim)),
+		claims: instances
+			.flatMap((one) => parseClaims(one, true))
+			.map((claim) => (claim.options.callers ? withScope(claim) : claim)),
 		records: { users, reserved: new Map(), owners: previous?.owners ?? new Map(), ...records },
 		settings: { kind: "haproxy", tcpPorts: [5432], partials: new Set(["cors"]) },
 		previous: previous?.routes ?? new Map(),

@@ -19,7 +19,11 @@ export interface CallerAccess {
  * `ROUTE_CALLERS`. If a caller may use several routes that the balancer cannot tell apart, it gets none of them, and
  * the conflict is reported.
  */
-export function computeAccess(scopedRoutes: readonly Route[], callers: readonly Caller[], closed: readonly ClosedRoute[] = []): CallerAccess {
+export function computeAccess(
+	scopedRoutes: readonly Route[],
+	callers: readonly Caller[],
+	closed: readonly ClosedRoute[] = [],
+): CallerAccess {
 	const grants = scopedRoutes.flatMap((route) => admittedNames(route).map((name) => ({ name, route })));
 	const grantsByCallerName = groupBy(grants, ({ name }) => name);
 

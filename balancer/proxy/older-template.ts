@@ -57,8 +57,7 @@ export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: r
 			if (hasDefaultValue) continue;
 
 			const reason = `needs .${field}, which the balancer's template lacks; eject the template again`;
-			if ((rejects || changesAccess) && field !== relayField)
-				return { ...claim, problem: `its protection ${reason}` };
+			if ((rejects || changesAccess) && field !== relayField) return { ...claim, problem: `its protection ${reason}` };
 			result = withWarning(result, `${label === undefined ? "it" : `ROUTE_${label}`} ${reason}`);
 		}
 

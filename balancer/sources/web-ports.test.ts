@@ -20,7 +20,13 @@ interface Setup {
 	readonly mark?: LeftPortsMark;
 }
 
-function startPorts({ hadPorts = false, isTakeover = false, isInUse = false, named, mark = leftPortsFile(scratchDir().path()) }: Setup = {}) {
+function startPorts({
+	hadPorts = false,
+	isTakeover = false,
+	isInUse = false,
+	named,
+	mark = leftPortsFile(scratchDir().path()),
+}: Setup = {}) {
 	const clock = new FakeClock();
 	const other = { isInUse };
 	const findConflict = vi.fn(async () => (other.isInUse ? conflict : undefined));
