@@ -41,7 +41,7 @@ test("each list with lan, and no other, also applies to a relayed visitor", () =
 	const lan = namedNetworks.get("lan") ?? [];
 	const fields = allow.fields?.([[office], ["lan", home], ["10.0.0.0/8"], ["lan"]], emptyContext);
 
-	expect(fields?.["RelayAllow"]).toEqual([[...lan, home], lan]);
+	expect(fields?.["RelayAllow"]).toEqual([[lan, home, tailscale].flat(), [lan, tailscale].flat()]);
 });
 
 test.each([

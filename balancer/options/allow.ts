@@ -48,7 +48,10 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 				Peers: networks(list.filter((name) => name === peerNetworkName)),
 			}));
 
-		const RelayAllow = lists.filter((list) => list.includes(relayNetworkName)).map(networks);
+		// Tailscale's addresses are not public, so a relayed visitor may have one.
+		const RelayAllow = lists
+			.filter((list) => list.includes(relayNetworkName))
+			.map((list) => networks(union(list, ["tailscale"])));
 		return { Allow: networks(first ?? []), MoreAllow, RelayAllow };
 	},
 	types: {
