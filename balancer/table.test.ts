@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { externalNode } from "../protocol/routes/index.ts";
 import { withScope } from "./inside/claims.ts";
-import { closedRoutes } from "./inside/other-projects.ts";
 import { parseUsers } from "./options/auth-users.ts";
 import { buildBackend, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
@@ -10,6 +9,7 @@ import { bypassWarnings } from "./report/bypasses.ts";
 import { inUsePredicate } from "./routes/in-use.ts";
 import type { RouteInstance } from "./routes/instance.ts";
 import { parseClaims } from "./routes/labels.ts";
+import { closedRoutes } from "./routes/other-projects.ts";
 import { backendNumbersByKey, buildTable, routeMapKey } from "./routes/table.ts";
 import type { Route, RouteRecords, RouteTable } from "./routes/types.ts";
 

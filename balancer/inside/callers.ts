@@ -1,8 +1,8 @@
 import { groupBy } from "../../lib/collections/group-by.ts";
 import type { Caller } from "../../protocol/catalog/container-instances.ts";
 import { routeAddressText } from "../../protocol/routes/index.ts";
+import type { ClosedRoute } from "../routes/other-projects.ts";
 import type { Route } from "../routes/types.ts";
-import type { ClosedRoute } from "./other-projects.ts";
 
 /** Describes which containers on this machine ("callers") may use which routes with internal names. */
 export interface CallerAccess {

@@ -1,18 +1,8 @@
-import { projectKey } from "../../protocol/catalog/container-instances.ts";
-import type { RouteAddress } from "../../protocol/routes/index.ts";
+import { projectOf } from "../routes/internal-names.ts";
 import type { Claim } from "../routes/labels.ts";
 
 /** The scope of a container that is not in a Compose project. */
 const noProject = "-";
-
-/** Returns the Compose project of an instance with an internal name; undefined outside Compose. */
-export function projectOf({ Meta }: Claim["instance"]): string | undefined {
-	return /^\w[\w.-]*$/.exec(Meta[projectKey] ?? "")?.[0];
-}
-
-export function isInternalHttpName({ scheme, host }: RouteAddress): boolean {
-	return scheme.startsWith("http") && host.endsWith(".internal") && !host.startsWith("*");
-}
 
 /**
  * If a claim (an instance's request for a route) is restricted to certain callers, adds the instance's Compose project

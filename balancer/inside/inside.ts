@@ -1,9 +1,9 @@
 import type { Activity } from "../../lib/env/index.ts";
+import { closedRoutes } from "../routes/other-projects.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import type { LocalView } from "../sources/local-containers.ts";
 import { type CallerAccess, computeAccess } from "./callers.ts";
-import { closedRoutes } from "./other-projects.ts";
 
 /** How often the ports are tested again. */
 const portCheckMs = 2_000;

@@ -5,9 +5,9 @@ import {
 	routeAddressText,
 	wildcardForHost,
 } from "../../protocol/routes/index.ts";
-import { isInternalHttpName } from "../inside/claims.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "./instance.ts";
+import { isInternalHttpName } from "./internal-names.ts";
 import type { Claim } from "./labels.ts";
 import { describePin } from "./primary.ts";
 import { routerIdentity } from "./traefik-origins.ts";

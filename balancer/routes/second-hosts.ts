@@ -1,6 +1,6 @@
-// An instance that serves `example.com` and `www.example.com` may protect only `example.com/admin`. The second host then
-// hides that path, because it would lead around the protection. It does not get a protected route of its own, because
-// the address may belong to another service, and a login may not work there.
+// An instance that serves `example.com` and `www.example.com` may protect only `example.com/admin`. The second host
+// then hides that path, because it would lead around the protection. It does not get a protected route of its own,
+// because the address may belong to another service, and a login may not work there.
 
 import { parseNginxProxyMeta } from "../../protocol/routes/nginx-proxy-meta.ts";
 import { optionsIn, type RouteOptions } from "../options/list.ts";

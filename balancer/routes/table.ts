@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { externalNode, type RouteAddress, routeAddressText } from "../../protocol/routes/index.ts";
-import { recordOtherProjects } from "../inside/other-projects.ts";
 import type { RouteOptions } from "../options/list.ts";
 import { checkClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";
 import { BackendNumbers } from "./numbers.ts";
+import { recordOtherProjects } from "./other-projects.ts";
 import {
 	blockingReservation,
 	captureDeparture,

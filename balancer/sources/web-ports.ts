@@ -9,12 +9,12 @@ const pollMs = 500;
 /** A shorter conflict can come from a previous HAProxy that is still exiting. */
 const conflictsOfOtherServer = 10;
 
-const leftProblem: ToolProblem = {
+const leftProblem = {
 	Code: "port-in-use",
 	Text: "port 80 or 443 was in use by another program and is left to it, so no route is served",
 	Advice:
 		"to keep that program, move the balancer with DISCO_HTTP_PORT and DISCO_HTTPS_PORT; to replace it, stop it and set these variables to 80 and 443",
-};
+} satisfies ToolProblem;
 
 /**
  * - `none`: the ports stay closed.

@@ -4,11 +4,11 @@
 
 import { groupBy } from "../../lib/collections/group-by.ts";
 import type { RouteAddress } from "../../protocol/routes/index.ts";
-import type { Claim } from "../routes/labels.ts";
-import { placeName } from "../routes/ownership.ts";
-import { remember } from "../routes/rivals.ts";
-import type { Owner, Route, RouteTable } from "../routes/types.ts";
-import { isInternalHttpName, projectOf } from "./claims.ts";
+import { isInternalHttpName, projectOf } from "./internal-names.ts";
+import type { Claim } from "./labels.ts";
+import { placeName } from "./ownership.ts";
+import { remember } from "./rivals.ts";
+import type { Owner, Route, RouteTable } from "./types.ts";
 
 /** An open route, with the projects whose containers must not reach it. */
 export interface ClosedRoute {
