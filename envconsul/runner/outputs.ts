@@ -79,18 +79,19 @@ export class Outputs {
 		return this.#foreign !== undefined && this.#foreign.problem === undefined;
 	}
 
-	/** Looks whether somebody else has changed or deleted the file. */
-	async compare(): Promise<void> {
+	/** Looks whether somebody else has changed or deleted the file. Returns whether it was replaced and put back. */
+	async compare(): Promise<boolean> {
 		const file = this.#opened?.file;
-		if (file === undefined) return;
+		if (file === undefined) return false;
 
-		const { foreign, mayRewrite } = await file.written.compare([file.path]);
+		const { foreign, mayRewrite, wasReplaced = false } = await file.written.compare([file.path]);
 		const waiting = `${file.path} was changed or deleted by somebody else; it is written again once the sources can be read`;
 		const obstacle = this.#isFresh() ? undefined : waiting;
 		const problem = mayRewrite ? obstacle : explainForeignFiles(foreign);
 
 		if (foreign.length > 0 && problem !== undefined && problem !== this.#foreign?.problem) this.#logger.warn(problem);
 		this.#foreign = foreign.length === 0 ? undefined : { problem };
+		return wasReplaced;
 	}
 
 	/** Called after the `-on-change` command, which may edit or move its own file. */

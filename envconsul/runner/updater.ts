@@ -131,13 +131,14 @@ export class Updater {
 	/** Waits for something to do, and meanwhile looks whether somebody else changes the file. */
 	async #rest(awake: AbortSignal): Promise<void> {
 		const { clock, outputs, config } = this.#parts;
-		const { file, compat, once: isOnce } = config();
+		const { file, compat, once: isOnce, runsCommandAtStart, onChange } = config();
 		if (file === undefined || compat || isOnce) return awake.aborted ? undefined : void (await once(awake, "abort"));
 
 		while (!awake.aborted) {
 			await pause(comparisonIntervalMs, clock, awake);
 			if (awake.aborted) return;
-			await outputs.compare();
+			const wasReplaced = await outputs.compare();
+			if (wasReplaced && runsCommandAtStart && onChange.kind !== "restart") return this.#applier.loadAgain();
 			if (outputs.needsRewrite) return;
 		}
 	}

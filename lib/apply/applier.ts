@@ -120,6 +120,12 @@ export class Applier<Version> {
 		if (!isChanging) this.#followRepairs();
 	}
 
+	/** Reports that the program may have loaded other files behind our back, although the right ones are in place. */
+	loadAgain(): void {
+		this.doubt();
+		this.filesChanged();
+	}
+
 	/** Plans no further attempt. A command that still runs and does not succeed has an unknown outcome. */
 	stop(): void {
 		this.#plans.stop();

@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, rmSync, statSync, utimesSync } from "node:fs";
+import { chmodSync, existsSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { expect, it } from "vitest";
 import { scratchDir } from "../../test/support/scratch.ts";
 import { silentLogger } from "../log/index.ts";
@@ -19,11 +19,36 @@ async function prepare() {
 	return { dir, path, files, warnings, write, compare: () => files.compare([path]) };
 }
 
-it("does not take a new time or mode for a foreign change", async () => {
-	const { path, compare } = await prepare();
-	utimesSync(path, 1, 1);
+it("does not take a new mode for a foreign change", async () => {
+	const { dir, path, compare } = await prepare();
+	utimesSync(dir.path("."), 1, 1);
 	chmodSync(path, 0o640);
-	expect((await compare()).foreign).toEqual([]);
+	expect(await compare()).toEqual({ foreign: [], mayRewrite: false });
+});
+
+it("reports once that a file was moved away and back, because its program may have loaded another one", async () => {
+	const { path, compare } = await prepare();
+	// The clock of a file system is coarse.
+	const { ctimeMs } = statSync(path);
+	while (statSync(path).ctimeMs === ctimeMs) {
+		renameSync(path, `${path}.old`);
+		renameSync(`${path}.old`, path);
+	}
+	expect(await compare()).toEqual({ foreign: [], mayRewrite: false, wasReplaced: true });
+	expect(await compare()).toEqual({ foreign: [], mayRewrite: false });
+});
+
+it("reports a file that is written with its own text at most three times, and not if its command does that", async () => {
+	const { path, files, compare } = await prepare();
+	utimesSync(path, 9, 9);
+	await files.allowEditsByCommand(() => [path])();
+
+	const reports = [];
+	for (let time = 1; time <= 5; time++) {
+		reports.push((await compare()).wasReplaced === true);
+		utimesSync(path, time, time);
+	}
+	expect(reports).toEqual([false, true, true, true, false]);
 });
 
 it.each([

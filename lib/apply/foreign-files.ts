@@ -11,6 +11,8 @@ import { followWorkingDirectory } from "../process/working-directory.ts";
 export const comparisonIntervalMs = 30_000;
 /** How many comparisons in a row may find the same text replaced. Each rewrite can restart a program. */
 const rewritesMax = 3;
+/** The times that one system call sets differ by less than this. */
+const sameMomentMs = 10;
 /** A larger foreign file is not read. */
 const foreignBytesMax = 256 * 1024 * 1024;
 
@@ -26,9 +28,23 @@ interface Entry<Content> {
 	attributes: FileAttributes;
 	/** Changes whenever the file does. It is empty if there is no file. */
 	stamp: string;
+	/** Changes when the file is written or replaced, but not with its mode or owner. */
+	identity: string;
+	/** Whether the file has the right text, but may have had another one since the last comparison or command. */
+	wasReplaced?: boolean;
+	/** How often that has been reported for this text. A program may replace its file whenever it starts. */
+	replacements: number;
 	rewrites: number;
 	/** Whether the file was found changed after a run that does not count as its editor. */
 	isDisowned?: boolean;
+}
+
+export interface Comparison {
+	readonly foreign: readonly string[];
+	/** Whether any of the foreign files may be written again. */
+	readonly mayRewrite: boolean;
+	/** Whether a file has been replaced and put back, so that the program may have loaded another text meanwhile. */
+	readonly wasReplaced?: boolean;
 }
 
 /** Knows the files that a tool has written, and notices when somebody else changes or deletes one. */
@@ -46,9 +62,11 @@ export class WrittenFiles<Content> {
 	async record(path: string, content: Content, { isStream = false } = {}): Promise<void> {
 		const found = inspect(path);
 		const previous = this.#entries.get(path);
-		const isRewrite = previous !== undefined && previous.rewrites > 0 && this.#isEqual(previous.content, content);
+		const hasCounts = previous !== undefined && previous.rewrites + previous.replacements > 0;
+		const { rewrites = 0, replacements = 0 } = hasCounts && this.#isEqual(previous.content, content) ? previous : {};
+		const wasReplaced = previous?.wasReplaced === true;
 		if (found !== undefined)
-			this.#entries.set(path, { content, isStream, ...found, rewrites: isRewrite ? previous.rewrites : 0 });
+			this.#entries.set(path, { content, isStream, ...found, rewrites, replacements, wasReplaced });
 	}
 
 	forget(path: string): void {
@@ -65,12 +83,11 @@ export class WrittenFiles<Content> {
 		return { content: entry.content, attributes: entry.attributes, isForeign };
 	}
 
-	/** Makes the periodic comparison. Returns the foreign files, and whether any of them may be written again. */
-	async compare(
-		paths: readonly string[],
-	): Promise<{ readonly foreign: readonly string[]; readonly mayRewrite: boolean }> {
+	/** Makes the periodic comparison. It reports each replacement once. */
+	async compare(paths: readonly string[]): Promise<Comparison> {
 		const foreign: string[] = [];
 		let mayRewrite = false;
+		let wasReplaced = false;
 		followWorkingDirectory();
 
 		for (const path of paths) {
@@ -81,8 +98,14 @@ export class WrittenFiles<Content> {
 				foreign.push(path);
 				mayRewrite ||= entry.rewrites < rewritesMax;
 			} else entry.rewrites = 0;
+
+			if (entry.wasReplaced && entry.replacements++ < rewritesMax) {
+				this.#log.info(`${path} was replaced by somebody else, and has the right text again`);
+				wasReplaced = true;
+			}
+			entry.wasReplaced = false;
 		}
-		return { foreign, mayRewrite };
+		return { foreign, mayRewrite, ...(wasReplaced && { wasReplaced }) };
 	}
 
 	/** Says that a foreign file is about to be replaced, and keeps its text as `.NAME.foreign`. */
@@ -121,6 +144,7 @@ export class WrittenFiles<Content> {
 			for (const path of paths()) {
 				const entry = this.#entries.get(path);
 				if (entry !== undefined && !entry.isDisowned && (await this.look(path))?.isForeign) edited.push([path, entry]);
+				if (entry !== undefined) entry.wasReplaced = false;
 			}
 
 			for (const [path, entry] of edited) {
@@ -138,11 +162,14 @@ export class WrittenFiles<Content> {
 		const found = inspect(path);
 		if ((found?.stamp ?? "") === entry.stamp) return false;
 
-		// `touch`, `chmod` or a copy of the directory changes only the stamp.
 		const ours = this.#bytesOf(entry.content);
 		const bytes = found?.size === ours.length ? await readFile(path).catch(() => undefined) : undefined;
 		if (found === undefined || bytes?.equals(ours) !== true) return true;
 
+		// A file that was moved away and back differs from one after `chmod` only in the time of its directory.
+		const directoryMs = statSync(dirname(path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+		entry.wasReplaced ||= found.identity !== entry.identity || Math.abs(directoryMs - found.changedMs) < sameMomentMs;
+		entry.identity = found.identity;
 		entry.stamp = found.stamp;
 		entry.attributes = found.attributes;
 		return false;
@@ -171,6 +198,8 @@ function inspect(path: string) {
 
 	return {
 		stamp: `${info.ino} ${info.size} ${info.mtimeNs} ${info.ctimeNs} ${info.uid} ${info.gid}`,
+		identity: `${info.ino} ${info.mtimeNs}`,
+		changedMs: Number(info.ctimeNs) / 1e6,
 		size: Number(info.size),
 		attributes: { mode: Number(info.mode) & 0o7777, uid: Number(info.uid), gid: Number(info.gid) },
 	};

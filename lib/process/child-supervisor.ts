@@ -3,6 +3,9 @@ import { isProcessOne } from "./process-one.ts";
 import type { ChildExitStatus, StopSpec, SupervisedProgram } from "./supervisor.ts";
 import { startWatchdog } from "./watchdog.ts";
 
+/** The time for a command's `trap` after its tool was killed. It is short, because the next tool is about to start. */
+const commandKillTimeoutMs = 1_000;
+
 /** One run of the program of disco-template or disco-env ("the tool"). */
 export interface Child {
 	/** The program's name for the log, without its arguments, which may contain secrets. */
@@ -47,7 +50,7 @@ export class ChildSupervisor {
 	}
 
 	/** Starts a child, unless the tool is stopping. Returns undefined in that case. Errors: those of `launch`. */
-	async start<Launched extends Child>(launch: () => Promise<Launched>): Promise<Launched | undefined> {
+	async start(launch: () => Promise<Child>): Promise<Child | undefined> {
 		if (this.#state.kind !== "idle") return undefined;
 		const starting = { kind: "starting", launched: launch() } as const;
 		this.#state = starting;
@@ -139,13 +142,25 @@ async function stopChildOf(state: State, signal: NodeJS.Signals | undefined): Pr
  * that has detached itself is not affected.
  */
 export function guardProgram(program: SupervisedProgram, spec: StopSpec, log: Logger): void {
-	// The kernel already ends everything with a container's first process.
-	if (isProcessOne() || program.hasExited) return;
+	if (program.hasExited) return;
+	void program.exited.then(guard(spec.shell ? -program.pid : program.pid, spec.killTimeoutMs, log));
+}
 
-	const release = startWatchdog(spec.shell ? -program.pid : program.pid, spec.killTimeoutMs, ({ message }) =>
-		log.warn(`the program will keep running if this process is killed: ${message}`),
+/**
+ * Returns the `guard` of a short command. If it outlived a killed tool, it could load its older file after the next
+ * tool's command has loaded the current one.
+ */
+export function guardCommand(log: Logger): (group: number) => () => void {
+	return (group) => guard(-group, commandKillTimeoutMs, log);
+}
+
+function guard(target: number, killTimeoutMs: number, log: Logger): () => void {
+	// The kernel already ends everything with a container's first process.
+	if (isProcessOne()) return () => {};
+
+	return startWatchdog(target, killTimeoutMs, ({ message }) =>
+		log.warn(`a child will keep running if this process is killed: ${message}`),
 	);
-	void program.exited.then(release);
 }
 
 /** Returns the `onKill` of a program, which logs the SIGKILL at the end of the kill timeout. */

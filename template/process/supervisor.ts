@@ -2,7 +2,13 @@ import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { type Child, ChildSupervisor, guardProgram, logKill } from "../../lib/process/child-supervisor.ts";
+import {
+	type Child,
+	ChildSupervisor,
+	guardCommand,
+	guardProgram,
+	logKill,
+} from "../../lib/process/child-supervisor.ts";
 import { toInvocation } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
@@ -101,7 +107,8 @@ export function createSupervisor(
 
 	async function runToCompletion(exec: ExecConfig): Promise<DiscoError | undefined> {
 		try {
-			await runCommand(exec.command, { environment: variablesFor(exec.environment), timeoutMs: exec.timeoutMs });
+			const guard = exec.scope === "group" ? undefined : guardCommand(log);
+			await runCommand(exec.command, { environment: variablesFor(exec.environment), timeoutMs: exec.timeoutMs, guard });
 		} catch (error) {
 			return new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `exec: ${errorMessage(error)}`, { cause: error });
 		}
@@ -137,7 +144,7 @@ export function createSupervisor(
 		if (isCommand) return runToCompletion(exec);
 
 		const environment = variablesFor(exec.environment);
-		let child: Launched | undefined;
+		let child: Child | undefined;
 		try {
 			child = await supervisor.start(() => launch(exec, environment, log));
 		} catch (error) {
@@ -149,7 +156,6 @@ export function createSupervisor(
 
 		const { program } = child;
 		const startedAtMs = nodeClock.monotonicMs();
-		if (exec.scope !== "group" && exec.mode !== "reload-word") child.guard();
 		log.info(`${logEvents.programStarted} ${child.name}`);
 
 		const outcome = supervisor.ownExit(child).then((exit) => {
@@ -165,7 +171,6 @@ export function createSupervisor(
 			]);
 			if (stopping.signal.aborted && !isCommand) return interruptedError(exec);
 			if (earlyOutcome !== null) return earlyOutcome;
-			child.guard();
 		}
 
 		void outcome.then((error) => error && onLateFailure(error));
@@ -253,13 +258,8 @@ function interruptedError({ command }: ExecConfig): DiscoError {
 	return new DiscoError("COMMAND_INTERRUPTED", `exec: command "${formatCommand(command)}" was interrupted by shutdown`);
 }
 
-interface Launched extends Child {
-	/** Makes the child stop if disco-template is killed. A short command is left to finish its reload instead. */
-	guard(): void;
-}
-
 /** Starts the supervised program. Error: `EXEC_FAILED`. */
-async function launch(exec: ExecConfig, env: Readonly<Record<string, string>>, log: Logger): Promise<Launched> {
+async function launch(exec: ExecConfig, env: Readonly<Record<string, string>>, log: Logger): Promise<Child> {
 	const { file, args, shell, program: word, displayText } = toInvocation(exec.command);
 	const { scope, killSignal, killTimeoutMs } = exec;
 	const name = formatCommand(exec.command);
@@ -268,7 +268,8 @@ async function launch(exec: ExecConfig, env: Readonly<Record<string, string>>, l
 
 	try {
 		const program = await SupervisedProgram.start(spec, nodeClock);
-		return { name, program, wasFile, ended: program.exited, guard: () => guardProgram(program, spec, log) };
+		if (scope !== "group") guardProgram(program, spec, log);
+		return { name, program, wasFile, ended: program.exited };
 	} catch (error) {
 		const reason = explainStartFailure(file, { code: errorCode(error), message: errorMessage(error) }, env["PATH"]);
 		throw new DiscoError("EXEC_FAILED", `exec "${displayText}": ${reason}`, { cause: error });

@@ -131,6 +131,10 @@ export class ExecCommand {
 		this.#applier.filesChanged();
 	}
 
+	loadAgain(): void {
+		if (this.hasStarted) this.#applier.loadAgain();
+	}
+
 	stop(): void {
 		this.#applier.stop();
 	}

@@ -14,6 +14,7 @@ export class FileComparison {
 	readonly #context: CommandContext;
 	readonly #isBusy: (state: TemplateState) => boolean;
 	readonly #suspects = new Set<TemplateState>();
+	readonly #replaced = new Set<TemplateState>();
 	#timer: Timer | undefined;
 
 	constructor(states: readonly TemplateState[], context: CommandContext, isBusy: (state: TemplateState) => boolean) {
@@ -42,7 +43,7 @@ export class FileComparison {
 			const found = await this.#compare(state);
 			if (found !== undefined && found.foreign.length > 0 !== state.isContested) this.#suspects.add(state);
 		}
-		if (this.#suspects.size > 0) this.#context.onDue();
+		if (this.#suspects.size + this.#replaced.size > 0) this.#context.onDue();
 	}
 
 	/** Returns the templates that must write their text again. Call it in a pass. */
@@ -63,7 +64,14 @@ export class FileComparison {
 		return due;
 	}
 
+	/** Returns the templates whose files were replaced and put back, so that their programs must load them again. */
+	takeReplaced(): readonly TemplateState[] {
+		return [...this.#replaced].filter((state) => !this.#isBusy(state) && this.#replaced.delete(state));
+	}
+
 	async #compare(state: TemplateState) {
-		return state.isFresh && !this.#isBusy(state) ? state.spec.compare?.() : undefined;
+		const found = state.isFresh && !this.#isBusy(state) ? await state.spec.compare?.() : undefined;
+		if (found?.wasReplaced && !state.spec.needsChange) this.#replaced.add(state);
+		return found;
 	}
 }

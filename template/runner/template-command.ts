@@ -113,6 +113,10 @@ export class TemplateCommand {
 		this.#applier.filesChanged();
 	}
 
+	loadAgain(): void {
+		this.#applier.loadAgain();
+	}
+
 	begin(): Round {
 		const commandEnded = signal();
 		const verifyAllowed = signal();

@@ -1,5 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { listProcesses, readProcess } from "../../lib/process/process-table.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
@@ -161,4 +162,28 @@ test("SIGTERM during a restart ends disco-template instead of getting lost", asy
 	await put("2");
 	expect(await started.exited).toMatchObject({ code: 12 });
 	expect(content("runs")).toBe("1.");
+});
+
+test.each([
+	["a template's command", (command: string) => [`:${command}`]],
+	["a first reload", (command: string) => ["", "-exec", command]],
+	["an -exec command", (command: string) => ["", "-exec-mode", "command", "-exec", command]],
+])("%s ends with its killed tool, so it cannot load old data later, but its daemon stays", async (_, flagsFor) => {
+	const script = `cd ${path("")}; setsid -f sh -c 'echo $$ >daemon; exec sleep 60' >&- 2>&-; echo $$ >command; sleep 60`;
+	writeFileSync(path("reload"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+	file("t", "text");
+	const [suffix, ...flags] = flagsFor(path("reload"));
+	const started = daemon("-consul-addr", agent.address, "-template", `${path("t")}:${path("out")}${suffix}`, ...flags);
+
+	await eventually("the command", () => content("command") && content("daemon"));
+	const isAlive = (name: string) => readProcess(Number(content(name)))?.isAlive === true;
+	await eventually(
+		"its watchdog",
+		() => listProcesses().filter(({ parent }) => parent === started.child.pid).length > 1,
+	);
+	started.child.kill("SIGKILL");
+
+	await eventually("the end of the command", () => !isAlive("command"));
+	expect(isAlive("daemon")).toBe(true);
+	process.kill(Number(content("daemon")));
 });

@@ -30,6 +30,8 @@ export type Mode = "ok" | "fail" | "slow" | "hang" | "unverified" | "shortage";
 export class Machine {
 	readonly setup: Setup;
 	readonly files = new Map<string, string>();
+	/** The files that somebody has replaced and put back since the tool last looked. */
+	readonly replaced = new Set<string>();
 	/** The content of each marker file. */
 	readonly marks = new Map<string, { readonly change: string; readonly used: number }>();
 	/** The files that each running program has loaded. */
@@ -37,7 +39,7 @@ export class Machine {
 	/** How commands behave now. */
 	mode: Mode = "ok";
 	runs = 0;
-	#boots = 0;
+	#kills = 0;
 	readonly #clock: Clock;
 	readonly #say: (text: string) => void;
 	#haproxy: { readonly model: Model; readonly startedAtMs: number } | undefined;
@@ -56,9 +58,9 @@ export class Machine {
 		if (mode === "shortage") throw shortage();
 
 		this.runs++;
-		const [files, boots] = [this.#read(program), this.#boots];
+		const [files, kills] = [this.#read(program), this.#kills];
 		await pause({ slow: 5_000, hang: 30_000 }[mode as string] ?? 50, this.#clock);
-		if (boots !== this.#boots) throw new DiscoError("COMMAND_INTERRUPTED", "ended by a reboot");
+		if (kills !== this.#kills) throw new DiscoError("COMMAND_INTERRUPTED", "ended with its tool");
 		this.#say(`${program}: ${mode} with ${JSON.stringify([...files.values()])}`);
 		if (mode === "hang") throw new DiscoError("COMMAND_TIMEOUT", "timeout");
 		if (mode !== "fail" && this.start(program, files)) return;
@@ -93,9 +95,12 @@ export class Machine {
 		return true;
 	}
 
-	/** Ends all programs and commands. */
+	/** Ends the running commands, as their watchdogs do when the tool is killed. */
+	killCommands(): void {
+		this.#kills++;
+	}
+
 	reboot(): void {
-		this.#boots++;
 		for (const program of this.programs.keys()) this.stop(program);
 	}
 

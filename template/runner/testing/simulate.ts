@@ -102,16 +102,17 @@ class World {
 		const program = this.pick(...this.#programs);
 		const kind = this.pick(
 			...["instances", "instances", "key", "key", "key", "mode", "mode", "agent"],
-			...["file", "by hand", "tool", "reboot"],
+			...["file", "swap", "by hand", "tool", "reboot"],
 		);
 		this.#say(`DISTURBANCE ${kind}`);
-		this.#expectNoticeIn(kind === "file" ? foreignMs : dataMs);
+		this.#expectNoticeIn(kind === "file" || kind === "swap" ? foreignMs : dataMs);
 
 		if (kind === "instances") this.#set(instancesId, this.pick("1 2", "2", `1 ${++this.#lastValue + 2}`));
 		if (kind === "key") this.#set(name, this.pick(`k${++this.#lastValue}`, "k0", "k0", "syntax", "wrong"));
 		if (kind === "mode") this.#setMode(this.pick("ok", "ok", "fail", "fail", "slow", "hang", "unverified", "shortage"));
 		if (kind === "agent") this.#setAgentUp(!this.#agent.isUp);
 		if (kind === "file") this.#replaceFile(name, program);
+		if (kind === "swap") this.#swapFile(name, program);
 		if (kind === "by hand") this.#stopOrStart(program);
 		if (kind === "tool" || kind === "reboot") this.#restartTool(kind === "reboot");
 	}
@@ -147,6 +148,18 @@ class World {
 		this.#lacksFallback ||= this.#tool.report().some(({ state }) => state === "waiting");
 		if (files.has(name) && this.#happens(0.5)) this.#machine.start(program);
 		this.#say(`${name} is ${JSON.stringify(files.get(name))}`);
+	}
+
+	/** Starts a program with another file, and puts the right one back at once. */
+	#swapFile(name: string, program: string): void {
+		const { files, replaced } = this.#machine;
+		const text = files.get(name);
+		if (text === undefined) return;
+
+		files.set(name, text.replace(/k\d+|syntax|wrong/, "foreign"));
+		this.#machine.start(program);
+		files.set(name, text);
+		replaced.add(name);
 	}
 
 	/** Nothing can see that another program has stopped, so those are only started. */

@@ -152,6 +152,7 @@ export function startTool({ clock: realClock, random, agent, machine, say }: Sur
 		isReady: () => runner.report().every(({ state }) => state === "rendered") && haproxy.problem() === undefined,
 		kill() {
 			isKilled = true;
+			machine.killCommands();
 		},
 	};
 }

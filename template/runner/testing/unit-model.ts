@@ -85,7 +85,11 @@ export function unitModel(setup: TemplateSetup, { machine, template, connect, un
 				hasReplacedForeign,
 			};
 		},
-		compare: async () => ({ foreign: isForeign() ? [name] : [], mayRewrite: isForeign() }),
+		compare: async () => ({
+			foreign: isForeign() ? [name] : [],
+			mayRewrite: isForeign(),
+			wasReplaced: machine.replaced.delete(name),
+		}),
 
 		beforeCommand: (purpose) => haproxy.beforeCommand(purpose).finally(unlessKilled),
 		runCommand: () => machine.runCommand(program ?? "").finally(unlessKilled),
