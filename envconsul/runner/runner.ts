@@ -200,14 +200,18 @@ class ChildRunner implements Runner {
 	#fail(error: unknown): void {
 		this.#options.onError(errorMessage(error));
 		this.#supervisor.kill("disco-env cannot continue; correct the error above");
+		// Without a goodbye, the status reports that nothing follows the changes any more.
+		this.#session?.close();
+		this.#session = undefined;
 		this.#closing.abort(exitCodeForError(error));
 	}
 
 	async #shutDown(): Promise<number> {
-		this.#session?.close();
+		const session = this.#session;
+		const goodbye = Promise.resolve(session?.sayGoodbye?.()).then(() => session?.close());
 		this.#leaseDeadline.clear();
 		// Release the restart lock before exiting, because other processes are waiting for it.
-		await Promise.all([this.#supervisor.stop(), this.#updater.close(), this.#restarts.close()]);
+		await Promise.all([goodbye, this.#supervisor.stop(), this.#updater.close(), this.#restarts.close()]);
 		return this.#closing.signal.reason;
 	}
 }

@@ -29,6 +29,8 @@ export interface Session {
 	secretResponses(): readonly SourceResponse[] | undefined;
 	/** Returns why the last keys of a source stay in use although the agent no longer has them, if that is so. */
 	problem(): string | undefined;
+	/** Tells the agent that disco-env stops on purpose, so that the status does not miss it. Call it before `close`. */
+	sayGoodbye?(): Promise<void>;
 	close(): void;
 }
 
@@ -75,6 +77,7 @@ export function openSession(options: {
 	let lastChange: { readonly atMs: number; readonly cause: string } | undefined;
 	const tool = {
 		name: "disco-env",
+		saysGoodbye: true,
 		version: async () => (await import("../../lib/version.ts")).version,
 		configuration: identifyConfiguration(config.origin?.paths ?? []),
 		state() {
@@ -181,6 +184,7 @@ export function openSession(options: {
 			return all.length === secretSources.length ? all : undefined;
 		},
 		problem: () => [...lostKeys.values()][0],
+		sayGoodbye: async () => client.sayGoodbye?.(),
 		close() {
 			secretWatcher.close();
 			quiescence.cancel();

@@ -5,7 +5,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-// Tests that the agent learns of a disco-template that has vanished, of a file that lists no server, and of a
+// Tests that the agent learns of a tool that has vanished, of a file that lists no server, and of a
 // tool that has refused its configuration.
 
 const { path, file, daemon, content } = useDir();
@@ -23,13 +23,22 @@ function render(name: string, text: string, ...more: readonly string[]): Backgro
 const announced = async ({ child }: Background) =>
 	(await agent.client.consumers.tools()).find(({ ID }) => ID === String(child.pid));
 
-test("only a disco-template that ends without a goodbye is missed, until its file has a new one", async () => {
+function startEnv(): Background {
+	const args = ["dist/disco-env.js", "-consul-addr", agent.address, "-prefix", "settings", "sleep", "120"];
+	const started = background(process.execPath, args);
+	onTestFinished(() => void started.stop());
+	return started;
+}
+
+test("only a tool that ends without a goodbye is missed, until its file has a new one", async () => {
 	const start = (name: string, ...more: readonly string[]) => render(name, '{{ keyOrDefault "a" "" }}', ...more);
 	const job = `until [ -e ${path("done")} ]; do sleep 0.1; done`;
 	const [killed, reloaded] = [start("killed"), start("reloaded")];
 	const [terminated, interrupted] = [start("terminated"), start("interrupted")];
 	const [supervising, finished] = [start("supervising", "-exec", "sleep 60"), start("finished", "-exec", job)];
-	const all = [killed, reloaded, terminated, interrupted, supervising, finished];
+	await agent.client.kv.put("settings/A", "1");
+	const [killedEnv, stoppedEnv] = [startEnv(), startEnv()];
+	const all = [killed, reloaded, terminated, interrupted, supervising, finished, killedEnv, stoppedEnv];
 
 	for (const each of all) await eventually("the announcement", () => announced(each));
 	// The agent misses only a tool that has run for five seconds.
@@ -41,9 +50,10 @@ test("only a disco-template that ends without a goodbye is missed, until its fil
 
 	file("done", "");
 	const stops = [terminated.stop("SIGTERM"), interrupted.stop("SIGINT"), supervising.stop("SIGTERM"), finished.exited];
-	await Promise.all([...stops, killed.stop("SIGKILL"), reloaded.stop("SIGKILL")]);
+	await Promise.all([...stops, stoppedEnv.stop("SIGTERM"), killedEnv.stop("SIGKILL"), killed.stop("SIGKILL"), reloaded.stop("SIGKILL")]);
 	const states = async () => (await Promise.all(all.map(announced))).map((tool) => tool?.Ready);
-	await expect.poll(states, { timeout: 40_000 }).toEqual([false, false, undefined, undefined, undefined, undefined]);
+	const gone = [undefined, undefined, undefined, undefined];
+	await expect.poll(states, { timeout: 40_000 }).toEqual([false, false, ...gone, false, undefined]);
 	expect((await announced(killed))?.Summary).toContain(path("killed"));
 
 	start("killed");

@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../protocol/api/index.ts";
 
-/** The kinds of tool that are missed if they stop reporting. */
+/** The kinds of tool that are missed if they stop reporting. `template` includes disco-env. */
 export type Role = "balancer" | "registrator" | "template";
 
 /**
@@ -16,13 +17,19 @@ export const silentRetentionMs: Readonly<Record<Role, number>> = {
 /** `owesGoodbye` is true for a tool on this machine that has promised to say when it stops on purpose. */
 export function detectRole({ Name, Routes, Files }: Tool, owesGoodbye: boolean): Role | undefined {
 	if (Routes !== undefined) return "balancer";
-	if (owesGoodbye && Files.some(({ Destination }) => Destination !== "")) return "template";
+	if (owesGoodbye && (Name === "disco-env" || Files.some(({ Destination }) => Destination !== ""))) return "template";
 	return Name === "disco-registrator" ? "registrator" : undefined;
 }
 
 export function sharesFile(a: Tool, b: Tool): boolean {
 	const destinations = new Set(a.Files.map(({ Destination }) => Destination));
 	return b.Files.some(({ Destination }) => Destination !== "" && destinations.has(Destination));
+}
+
+/** Returns whether both tools are a disco-env for the same program, as replicas are. */
+export function sharesProgram(a: Tool, b: Tool): boolean {
+	const describe = ({ Files }: Tool) => Files.map(({ Name, Destination }) => [Name, Destination]);
+	return a.Name === "disco-env" && a.Name === b.Name && isDeepStrictEqual(describe(a), describe(b));
 }
 
 /** Returns what is known about a tool that may still run, but whose reports cannot arrive. `Summary` says why. */
@@ -39,7 +46,7 @@ export function toSilentTool({ Name, ID, Host, Version, StartedAt, Node, Address
 	const silent = { Name, ID, Host, Version, StartedAt, Node, Address, Ready: false };
 
 	if (role === "template") {
-		const file = Files.find(({ Destination }) => Destination !== "")?.Destination;
+		const file = Files.find(({ Destination }) => Destination !== "")?.Destination ?? `the ${Files[0]?.Name}`;
 		const Summary = `it has died or hangs, so ${file} is no longer updated; start it again`;
 		// The status reports a tool that is not ready and has no `Problems` as a warning.
 		return { ...silent, Summary, Files: Files.map((each) => ({ ...each, State: "stale", Diff: "" })) };

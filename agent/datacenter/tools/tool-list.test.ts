@@ -189,3 +189,40 @@ it.each([
 	for (let second = 0; second < 60; second++, clock.advance(1_000)) announce("other");
 	expect(list.current()).toHaveLength(count);
 });
+
+it("misses a disco-env without a file until one starts for its program, which a running replica does not", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1", base.Host);
+	function run(seconds: number, ...tools: readonly (readonly [id: string, program: string])[]) {
+		for (let second = 0; second < seconds; second++, clock.advance(1_000))
+			for (const [ID, program] of tools) {
+				const Files = [
+					{ Name: `environment of ${program}`, Destination: "", State: "rendered", WaitsFor: [], Uses: [] },
+				];
+				const announcement = { ...base, Name: "disco-env", ID, Files, SaysGoodbye: true };
+				list.recordAnnouncement(announcement as unknown as ReceivedAnnouncement, "127.0.0.1", "");
+			}
+		return list.current().flatMap(({ Ready, Summary }) => (Ready ? [] : Summary));
+	}
+
+	run(10, ["1", "flask"], ["2", "flask"]);
+	expect(run(60, ["2", "flask"], ["3", "other"])).toEqual([expect.stringContaining("the environment of flask")]);
+	expect(run(1, ["2", "flask"], ["3", "other"], ["4", "flask"])).toEqual([]);
+});
+
+it("warns about a tool on this machine that starts with an unknown token, until it is accepted", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1", base.Host);
+	const states = () => list.current().map(({ Name, Ready }) => `${Name} ${Ready}`);
+
+	list.rejectToken("dead", "7");
+	list.rejectToken("dead", "7", "curl");
+	expect(states()).toEqual([]);
+
+	for (const token of ["one", "two", "three"]) list.rejectToken(token, "7", base.Name);
+	expect(states()).toEqual(["disco-template false"]);
+
+	clock.advance(1);
+	list.recordAnnouncement(base, "127.0.0.1", "owner", "secret");
+	expect(states()).toEqual(["disco-template true"]);
+});
