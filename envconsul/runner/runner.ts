@@ -116,7 +116,8 @@ class ChildRunner implements Runner {
 				return reason && secrets.redactor.redact(reason);
 			},
 			onChange: () => this.#updater.wake(),
-			onFailure: (error) => this.#fail(error),
+			// The sources are still watched during the goodbye, and must not cut the child's shutdown short.
+			onFailure: (error) => void (this.#closing.signal.aborted || this.#fail(error)),
 		});
 
 		this.#session?.close();
