@@ -133,32 +133,20 @@ function keep(
 	live: LiveCatalog,
 	{ replacedNodes, sessions }: Losses,
 ): SnapshotRecord | undefined {
-	switch (record.kind) {
-		case "node":
-		case "service":
-		case "check":
-		case "node-indexes": {
-			const node = foldCase(record.value.node);
-			return live.nodes.has(node) || replacedNodes.has(node) ? undefined : record;
-		}
-		case "service-index":
-			return undefined;
-		case "coordinate":
-			return replacedNodes.has(foldCase(record.value.node)) ? undefined : record;
-		case "session":
-			return sessions.has(record.value.id) ? undefined : record;
-		case "query":
-			return sessions.has(record.value.session) ? undefined : record;
-		case "kv": {
-			const behavior = sessions.get(record.value.session ?? "");
-			if (behavior === undefined) return record;
-
-			const { session: _, ...released } = record.value;
-			return behavior === "release" ? { kind: "kv", value: released } : undefined;
-		}
-		default:
-			return record;
+	const { kind, value } = record;
+	if (kind === "node" || kind === "service" || kind === "check" || kind === "node-indexes") {
+		const node = foldCase(value.node);
+		return live.nodes.has(node) || replacedNodes.has(node) ? undefined : record;
 	}
+
+	if (kind === "service-index") return undefined;
+	if (kind === "coordinate") return replacedNodes.has(foldCase(value.node)) ? undefined : record;
+	if (kind === "session") return sessions.has(value.id) ? undefined : record;
+	if (kind === "query") return sessions.has(value.session) ? undefined : record;
+	if (kind !== "kv" || !sessions.has(value.session ?? "")) return record;
+
+	const { session = "", ...released } = value;
+	return sessions.get(session) === "release" ? { kind, value: released } : undefined;
 }
 
 function checkKey(node: string, checkId: string): string {

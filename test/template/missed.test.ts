@@ -50,7 +50,13 @@ test("only a tool that ends without a goodbye is missed, until its file has a ne
 
 	file("done", "");
 	const stops = [terminated.stop("SIGTERM"), interrupted.stop("SIGINT"), supervising.stop("SIGTERM"), finished.exited];
-	await Promise.all([...stops, stoppedEnv.stop("SIGTERM"), killedEnv.stop("SIGKILL"), killed.stop("SIGKILL"), reloaded.stop("SIGKILL")]);
+	await Promise.all([
+		...stops,
+		stoppedEnv.stop("SIGTERM"),
+		killedEnv.stop("SIGKILL"),
+		killed.stop("SIGKILL"),
+		reloaded.stop("SIGKILL"),
+	]);
 	const states = async () => (await Promise.all(all.map(announced))).map((tool) => tool?.Ready);
 	const gone = [undefined, undefined, undefined, undefined];
 	await expect.poll(states, { timeout: 40_000 }).toEqual([false, false, ...gone, false, undefined]);
