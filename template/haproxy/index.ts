@@ -14,6 +14,7 @@ export {
 	type Reading,
 	takeReading,
 } from "./counters.ts";
+export { checkWithHaproxy } from "./default-check.ts";
 export { EmptyHold } from "./empty-hold.ts";
 export { findUnmanagedServers } from "./file-layout.ts";
 export { Haproxy, serversId } from "./haproxy.ts";

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import type { Observation, Purpose } from "../../lib/apply/steps.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ExecConfig, TemplateConfig } from "../config/index.ts";
-import { bytesOfText } from "../gotmpl/index.ts";
+import { bytesOfText, bytesToText } from "../gotmpl/index.ts";
 import {
 	type Destination,
 	extractStructure,
@@ -12,6 +12,7 @@ import {
 	splitFile,
 } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
+import type { PreparedFile } from "../publish/write-file.ts";
 import type { BundledFile } from "../render/bundle.ts";
 import { mostUrgent } from "../runner/index.ts";
 
@@ -94,6 +95,13 @@ export class HaproxyFiles {
 		const previous = this.#routeStructures.get(path) ?? hashStructure(readRegularFile(path, this.#log) ?? "");
 		const structure = hashStructure(text, split);
 		return { needsReload: structure !== previous, after: () => void this.#routeStructures.set(path, structure) };
+	}
+
+	/** Returns whether HAProxy would have to load a file with `haproxyServers` for more than its servers. */
+	changesStructure({ destination, previous }: PreparedFile, text: string): boolean {
+		const { haproxy, isBalancer } = this.#settings;
+		if (isBalancer || previous === undefined || !haproxy.driverFor(destination)?.isActive) return false;
+		return extractStructure(bytesToText(previous)) !== extractStructure(text);
 	}
 
 	/** Called before the unit's command. Error: `HAPROXY_NOT_LOADED`. */

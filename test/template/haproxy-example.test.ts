@@ -174,6 +174,25 @@ describe("when something fails", () => {
 		await site.serves([404], "web");
 		await site.serves(["b"]);
 	});
+
+	test("a rejected edit stays off the disk, so HAProxy starts after a reboot, and works once its file exists", async () => {
+		const site = prepareExampleSite(agent);
+		const { first, tool } = await startWithOneInstance(site);
+		site.edit("haproxy.ctmpl", (text) => `${text}backend late\n\tacl listed src -f late.acl\n`);
+		tool.child.kill("SIGHUP");
+		await eventually("the cause", () => site.output().includes("late.acl"));
+		expect(site.read("haproxy.cfg")).not.toContain("late.acl");
+
+		await tool.stop("SIGINT");
+		for (const pid of site.processes()) process.kill(pid, "SIGKILL");
+		await site.addInstance("b");
+		await first.deregister();
+		site.start();
+		await site.serves(["b"]);
+
+		site.edit("late.acl", () => "192.0.2.1\n");
+		await eventually("the edit", () => site.read("haproxy.cfg").includes("late.acl"));
+	});
 });
 
 test("-once, -dry and plan leave the running HAProxy alone", async () => {
