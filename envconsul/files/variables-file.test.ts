@@ -1,4 +1,4 @@
-import { chmodSync, closeSync, existsSync, lstatSync, openSync, statSync, symlinkSync } from "node:fs";
+import { closeSync, existsSync, lstatSync, openSync, statSync, symlinkSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
@@ -7,22 +7,14 @@ import { VariablesFile } from "./variables-file.ts";
 const content = Buffer.from("PASSWORD=new\n");
 const open = (path: string) => new VariablesFile(path, silentLogger);
 
-test.each([{}, { env: "PASSWORD=old\n" }])("other users cannot read the written file (before: %j)", async (files) => {
+test.each([{}, { env: "PASSWORD=old\n" }])("only the owner can read the written file (before: %j)", async (files) => {
 	const dir = scratchDir(files);
 	const file = open(dir.path("env"));
 	expect(file.read()?.toString()).toBe(files.env);
 
 	await file.write(content);
-	expect(statSync(file.path).mode & 0o777).toBe(0o640);
-	expect([file.read(), file.isStream(), dir.list()]).toEqual([content, false, ["env"]]);
-});
-
-test("a file that only its owner can read stays so", async () => {
-	const file = open(scratchDir({ env: "PASSWORD=old\n" }).path("env"));
-	chmodSync(file.path, 0o600);
-
-	await file.write(content);
 	expect(statSync(file.path).mode & 0o777).toBe(0o600);
+	expect([file.read(), file.isStream(), dir.list()]).toEqual([content, false, ["env"]]);
 });
 
 test("writes to the target of a link, and keeps the link", async () => {

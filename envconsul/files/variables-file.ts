@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { WrittenFiles } from "../../lib/apply/foreign-files.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -49,7 +49,7 @@ export class VariablesFile {
 		try {
 			const destination = resolveDestination(this.path);
 			if (isPending && !destination.isStream) await this.mark.set();
-			await writeContent(destination, content, { mode: modeFor(destination.path) });
+			await writeContent(destination, content, { mode: 0o600 });
 			await this.written.record(this.path, content, destination);
 		} catch (error) {
 			throw this.#error(error);
@@ -64,11 +64,4 @@ export class VariablesFile {
 	#error(cause: unknown): DiscoError {
 		return new DiscoError("FILE_NOT_WRITTEN", `file ${this.path} cannot be written: ${errorMessage(cause)}`, { cause });
 	}
-}
-
-/** The group may read a new file. A file that its group cannot read stays so, and other users never get access. */
-function modeFor(path: string): number {
-	const existing = statSync(path, { throwIfNoEntry: false });
-	const isPrivate = existing !== undefined && (existing.mode & 0o040) === 0;
-	return isPrivate ? 0o600 : 0o640;
 }

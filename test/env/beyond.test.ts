@@ -102,7 +102,7 @@ describe("functions that only disco-env has", () => {
 		start(["-prefix", "app", "-file", file, "-format", "shell", "-on-change", "signal=HUP", ...childWords(file)]);
 		const { pid } = await seen("start", 1);
 		expect(await seen("start", 1)).toMatchObject({ A: "it's\n1", file: "export A='it'\\''s\n1'\n" });
-		expect(statSync(file).mode & 0o777).toBe(0o640);
+		expect(statSync(file).mode & 0o777).toBe(0o600);
 		await agent.client.kv.put("app/A", "2");
 		expect(await seen("SIGHUP", 1)).toMatchObject({ pid, A: "it's\n1", file: "export A='2'\n" });
 	});
