@@ -147,7 +147,11 @@ class ChildRunner implements Runner {
 		} else if (compat && signal === command?.killSignal) {
 			// When envconsul receives the command's kill signal, it stops the command and exits with 127.
 			this.#stop(127);
-		} else supervisor.forward(signal);
+		} else {
+			// The program may take so long to stop that disco-env is killed with it.
+			if (signal === "SIGTERM") void this.#session?.sayGoodbye?.();
+			supervisor.forward(signal);
+		}
 	}
 
 	reload(config: Config): void {

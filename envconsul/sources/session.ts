@@ -96,6 +96,7 @@ export function openSession(options: {
 		...announcement,
 	});
 
+	let goodbye: Promise<void> | undefined;
 	let hasFailedRead = false;
 	const allResponses = () => {
 		const all = orderedResponses(config.sources, responses);
@@ -184,7 +185,10 @@ export function openSession(options: {
 			return all.length === secretSources.length ? all : undefined;
 		},
 		problem: () => [...lostKeys.values()][0],
-		sayGoodbye: async () => client.sayGoodbye?.(),
+		sayGoodbye() {
+			goodbye ??= client.sayGoodbye?.();
+			return Promise.resolve(goodbye);
+		},
 		close() {
 			secretWatcher.close();
 			quiescence.cancel();

@@ -25,7 +25,7 @@ test.each(["env", "template"] as const)(
 	async (name) => {
 		const script = "(setsid sleep 1000 >/dev/null 2>&1 &); trap '' TERM; echo working; exec sleep 1001";
 		const exec = { command: ["./app.sh"], kill_timeout: "1s" };
-		const config = name === "env" ? { exec, prefix: [{ path: "app" }] } : { exec };
+		const config = name === "env" ? { exec, prefix: [{ path: "app", optional: true }] } : { exec };
 		const tool = startTool(name, "words", config, { "app.sh": `#!/bin/sh\n${script}\n` });
 		await whileRunning(
 			[tool],
@@ -54,7 +54,7 @@ test.each([
 	["env", "tool"],
 ] as const)("disco-%s: a program keeps the terminal, and gets one SIGINT from the %s", async (name, sender) => {
 	const exec = { command: ["python3", "app.py"], kill_timeout: "1s" };
-	const config = name === "env" ? { exec, prefix: [{ path: "app" }] } : { exec };
+	const config = name === "env" ? { exec, prefix: [{ path: "app", optional: true }] } : { exec };
 	const tool = startTool(name, "a terminal", config, { "app.py": interactive });
 
 	tool.child.stdin.write("hello\n");

@@ -23,8 +23,8 @@ function render(name: string, text: string, ...more: readonly string[]): Backgro
 const announced = async ({ child }: Background) =>
 	(await agent.client.consumers.tools()).find(({ ID }) => ID === String(child.pid));
 
-function startEnv(): Background {
-	const args = ["dist/disco-env.js", "-consul-addr", agent.address, "-prefix", "settings", "sleep", "120"];
+function startEnv(script = "exec sleep 120"): Background {
+	const args = ["dist/disco-env.js", "-consul-addr", agent.address, "-prefix", "settings", "sh", "-c", script];
 	const started = background(process.execPath, args);
 	onTestFinished(() => void started.stop());
 	return started;
@@ -38,12 +38,14 @@ test("only a tool that ends without a goodbye is missed, until its file has a ne
 	const [supervising, finished] = [start("supervising", "-exec", "sleep 60"), start("finished", "-exec", job)];
 	await agent.client.kv.put("settings/A", "1");
 	const [killedEnv, stoppedEnv] = [startEnv(), startEnv()];
-	const all = [killed, reloaded, terminated, interrupted, supervising, finished, killedEnv, stoppedEnv];
+	const slowEnv = startEnv(`trap '' TERM; until [ ! -e ${path("killed")} ]; do sleep 0.1; done`);
+	const all = [killed, reloaded, terminated, interrupted, supervising, finished, killedEnv, stoppedEnv, slowEnv];
 
 	for (const each of all) await eventually("the announcement", () => announced(each));
 	// The agent misses only a tool that has run for five seconds.
 	const endMs = Date.now() + 6_000;
 	await eventually("a long run", () => Date.now() > endMs);
+	slowEnv.child.kill("SIGTERM");
 	const { StartedAt } = (await announced(reloaded)) ?? {};
 	reloaded.child.kill("SIGHUP");
 	await eventually("the reload", async () => (await announced(reloaded))?.StartedAt !== StartedAt);
@@ -57,9 +59,10 @@ test("only a tool that ends without a goodbye is missed, until its file has a ne
 		killed.stop("SIGKILL"),
 		reloaded.stop("SIGKILL"),
 	]);
+	await slowEnv.stop("SIGKILL");
 	const states = async () => (await Promise.all(all.map(announced))).map((tool) => tool?.Ready);
 	const gone = [undefined, undefined, undefined, undefined];
-	await expect.poll(states, { timeout: 40_000 }).toEqual([false, false, ...gone, false, undefined]);
+	await expect.poll(states, { timeout: 40_000 }).toEqual([false, false, ...gone, false, undefined, undefined]);
 	expect((await announced(killed))?.Summary).toContain(path("killed"));
 
 	start("killed");
