@@ -135,16 +135,17 @@ export class WrittenFiles<Content> {
 
 	/**
 	 * Returns a function to call after each run of the command for these files. A command such as `mv` or `sed -i`
-	 * changes its file every time, which is no foreign change. A change during a single later run is one.
+	 * changes its file every time, which is no foreign change. A change during a single later run is one. If another
+	 * command reads the files too, this run does not settle that they were replaced and put back.
 	 */
-	allowEditsByCommand(paths: () => readonly string[]): () => Promise<void> {
+	allowEditsByCommand(paths: () => readonly string[], { isOnlyReader = true } = {}): () => Promise<void> {
 		let hadEdited = true;
 		return async () => {
 			const edited: [string, Entry<Content>][] = [];
 			for (const path of paths()) {
 				const entry = this.#entries.get(path);
 				if (entry !== undefined && !entry.isDisowned && (await this.look(path))?.isForeign) edited.push([path, entry]);
-				if (entry !== undefined) entry.wasReplaced = false;
+				if (entry !== undefined && isOnlyReader) entry.wasReplaced = false;
 			}
 
 			for (const [path, entry] of edited) {
