@@ -225,6 +225,6 @@ function createWebPorts(
 
 	const ports = config.httpPort === 80 && config.httpsPort === 443 ? "usual" : "others";
 	const named = environment["DISCO_HTTP_PORT"] && environment["DISCO_HTTPS_PORT"] ? ports : undefined;
-	const mark = leftPortsFile(config.dataDir);
+	const mark = leftPortsFile(config.dataDir, JSON.stringify([config.bind, config.httpPort, config.httpsPort]));
 	return new WebPorts({ hadPorts, isTakeover: start !== "fresh", named }, { ...dependencies, findConflict, mark });
 }

@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** Remembers across restarts that the ports for HTTP and HTTPS belong to another program. */
@@ -8,11 +8,12 @@ export interface LeftPortsMark {
 	clear(): void;
 }
 
-export function leftPortsFile(dataDir: string): LeftPortsMark {
+/** The mark holds only for the `listeners` that were in use, so that it does not close other ports or addresses. */
+export function leftPortsFile(dataDir: string, listeners = ""): LeftPortsMark {
 	const path = join(dataDir, "ports-of-another-program");
 	return {
-		isSet: () => existsSync(path),
-		set: () => writeFileSync(path, ""),
+		isSet: () => existsSync(path) && readFileSync(path, "utf8") === listeners,
+		set: () => writeFileSync(path, listeners),
 		clear: () => rmSync(path, { force: true }),
 	};
 }

@@ -138,6 +138,24 @@ test("sites get their ports back from a program that was faster after a reboot",
 	expect([ports.isOpen, mark.isSet()]).toEqual([true, false]);
 });
 
+test("a site that restarts while a faster program has its ports does not give them up", async () => {
+	const { ports, other, pass, mark } = startPorts({ hadPorts: true, isInUse: true });
+	ports.request([shop], false);
+	await pass(10);
+	ports.request([{ ...shop, vacantSinceMs: 1 }], false);
+	await pass(10);
+
+	other.isInUse = false;
+	await pass(1);
+	expect([ports.isOpen, mark.isSet()]).toEqual([true, false]);
+});
+
+test("a mark does not hold for other ports or addresses", () => {
+	const dir = scratchDir().path();
+	leftPortsFile(dir, "80").set();
+	expect([leftPortsFile(dir, "80").isSet(), leftPortsFile(dir, "8080").isSet()]).toEqual([true, false]);
+});
+
 test("a mark that cannot be written is reported, and the ports are left nevertheless", async () => {
 	const { ports, other, pass, error } = startPorts({ isInUse: true, mark: leftPortsFile(scratchDir().path("gone")) });
 	await pass(10);

@@ -58,6 +58,7 @@ export class WebPorts {
 	#testedNeed: Need | undefined;
 	#conflict: ToolProblem | undefined;
 	#conflictCount = 0;
+	#wasRequired = false;
 	#wake = () => {};
 
 	constructor({ hadPorts, isTakeover, named }: Start, deps: Dependencies) {
@@ -103,6 +104,7 @@ export class WebPorts {
 		const need = isRequired ? "required" : optionalNeed;
 		if (need === this.#need) return;
 		this.#need = need;
+		this.#wasRequired ||= isRequired;
 		this.#wake();
 	}
 
@@ -127,7 +129,7 @@ export class WebPorts {
 
 	/** Sites that had the ports before a restart get them back from a program that was only faster. */
 	get #mayLeave(): boolean {
-		return this.#named === undefined && !(this.#hadPorts && this.#need === "required");
+		return this.#named === undefined && !(this.#hadPorts && this.#wasRequired);
 	}
 
 	#changeMark(change: "set" | "clear"): void {

@@ -115,6 +115,7 @@ describe.each(routeBalancerFlags())("common options, %s", (flag) => {
 		await register(site.agent.client, "relayed", site.shop, {
 			route: "http://relayed.example.com",
 			route_allow: "lan",
+			route_compress: "true",
 			route_2: "http://relayed.internal",
 			route_3: "http://office.example.com",
 			route_3_allow: "lan,203.0.113.0/24",

@@ -82,6 +82,10 @@ test("a listed caller may pass on the address of its public visitor", async () =
 	const headers = { "x-forwarded-for": "198.51.100.7" };
 
 	expect((await m1.balancer.ask("http://api.internal/", { from: blog, headers })).echo?.instance).toBe("blog");
+
+	const labels = { route: "http://home.internal", route_callers: "project", route_allow: "lan", disco_project: "blog" };
+	await m1.run("home", await application("home"), labels);
+	await m1.balancer.until("http://home.internal/", "home", { from: blog, headers });
 });
 
 test("a trusted proxy cannot name a container as the caller", async () => {
