@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync, writeSync } from "node:fs";
-import { clientOptionsFromEnvironment, createClient, withToolAccess } from "../client/index.ts";
-import { DiscoError, errorMessage } from "../lib/errors.ts";
+import { type ClientOptions, clientOptionsFromEnvironment, createClient, withToolAccess } from "../client/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { openSyslog } from "../lib/log/syslog.ts";
 import { nodeClock } from "../lib/node/clock.ts";
@@ -13,11 +13,17 @@ import { followWorkingDirectory } from "../lib/process/working-directory.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { oneLine } from "../lib/text/index.ts";
 import { limitMessage } from "../lib/text/limit-message.ts";
-import { announceRefusedStart, describeCause, describeRefusedReload } from "../protocol/tools/refusals.ts";
+import {
+	announceExit,
+	announceRefusedStart,
+	describeCause,
+	describeRefusedReload,
+} from "../protocol/tools/refusals.ts";
 import { type CommandLine, parseCommandLine, usage } from "./config/command-line.ts";
 import { buildClientOptions, buildConfig, type Config, mergeLayers } from "./config/config.ts";
 import { findIneffectiveSettings } from "./config/ineffective-settings.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
+import { announcedState } from "./report/announcement.ts";
 import { type Runner, startRunner } from "./runner/runner.ts";
 import { nodeSystem } from "./runner/system.ts";
 import { readInheritedVariables } from "./variables/inherited-variables.ts";
@@ -116,7 +122,12 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 		preventOrphanedChild(runner, config.compat);
 
 		stopMetrics = await startMetrics(config, runner, logger);
-		return await runner.finished;
+		const code = await runner.finished;
+		if (runner.failure !== undefined) await reportFailure(config, runner.failure);
+		return code;
+	} catch (error) {
+		await reportFailure(config, describeCause(error));
+		throw error;
 	} finally {
 		await stopMetrics();
 		await secrets.close();
@@ -178,19 +189,35 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 	};
 }
 
-function readClientOptions() {
-	return clientOptionsFromEnvironment(withLegacyToken(process.env), { followsTokenFile: true });
+function readClientOptions(variables = process.env) {
+	return clientOptionsFromEnvironment(withLegacyToken(variables), { followsTokenFile: true });
+}
+
+/** Tells the agent that disco-env exits because of a failure. A service that keeps failing would otherwise go unseen. */
+async function reportFailure(config: Config, cause: string): Promise<void> {
+	if (config.once || config.compat) return;
+
+	const { Files } = announcedState(config, { has: () => true }, undefined, cause);
+	await announceExit("disco-env", cause, { Files }, ({ hasToken }) => openClient(config.client, hasToken));
+}
+
+function openClient(options: ClientOptions, hasToken: boolean) {
+	const { tokenFile: _, ...tokenless } = options;
+	return createClient(hasToken ? options : tokenless);
 }
 
 /** Tells the agent that the configuration files cannot be loaded. Only flags and variables then say where it is. */
 async function reportInvalidConfig({ once, compat, layer, configPaths }: CommandLine, error: unknown): Promise<void> {
 	if (once || compat) return;
 
-	const openClient = () => createClient(withToolAccess(buildClientOptions(layer, readClientOptions()), process.env));
-	await announceRefusedStart(
-		{ name: "disco-env", cause: describeCause(error), configPaths, destinations: [] },
-		openClient,
-	);
+	const open = ({ hasToken = true }) => {
+		const variables = hasToken ? process.env : { ...process.env, CONSUL_HTTP_TOKEN_FILE: undefined };
+		return openClient(withToolAccess(buildClientOptions(layer, readClientOptions(variables)), variables), hasToken);
+	};
+
+	const cause = describeCause(error);
+	if (errorCode(error) === "TOKEN_FILE_UNREADABLE") await announceExit("disco-env", cause, { Files: [] }, open);
+	else await announceRefusedStart({ name: "disco-env", cause, configPaths, destinations: [] }, open);
 }
 
 /**

@@ -3,6 +3,7 @@ import { type Child, ChildSupervisor } from "../../lib/process/child-supervisor.
 import { type ChildExitStatus, mayMeanStop } from "../../lib/process/supervisor.ts";
 import { hasTerminal } from "../../lib/process/terminal-signals.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
+import { describeCause } from "../../protocol/tools/refusals.ts";
 import type { Config } from "../config/config.ts";
 import { exitCode, exitCodeForChild, exitCodeForError } from "../exit-code.ts";
 import type { EnvStatus } from "../report/metrics.ts";
@@ -14,6 +15,7 @@ import { Outputs } from "./outputs.ts";
 import { RestartCoordinator } from "./restarts.ts";
 import type { Revision } from "./revision.ts";
 import type { Surroundings } from "./system.ts";
+import { isFailure } from "./trial.ts";
 import { Updater } from "./updater.ts";
 
 export interface RunnerOptions extends Surroundings {
@@ -40,6 +42,8 @@ export interface Runner {
 	status(): EnvStatus;
 	/** Resolves with the exit code when everything has stopped. Never rejects. */
 	readonly finished: Promise<number>;
+	/** Why it has finished, if that is a failure. It contains no secrets. */
+	readonly failure: string | undefined;
 }
 
 /**
@@ -52,6 +56,7 @@ export function startRunner(config: Config, options: RunnerOptions): Runner {
 /** Connects the sources with the `Updater`, handles signals, and decides when disco-env exits. */
 class ChildRunner implements Runner {
 	readonly finished: Promise<number>;
+	failure: string | undefined;
 	readonly #options: RunnerOptions;
 	readonly #resolver: VariableResolver;
 	readonly #supervisor: ChildSupervisor;
@@ -181,11 +186,13 @@ class ChildRunner implements Runner {
 	}
 
 	/** Exits like the child, once a failed restart has been recorded for the other processes. */
-	async #exitWith({ name }: Child, exit: ChildExitStatus, { compat }: Config): Promise<void> {
+	async #exitWith({ name, program }: Child, exit: ChildExitStatus, { compat }: Config): Promise<void> {
 		await this.#restarts.waitForReadinessCheck();
 		if (this.#closing.signal.aborted) return;
 
-		this.#options.logger.info(`exiting because ${name} exited with ${exit.signal ?? `status ${exit.code}`}`);
+		const result = exit.signal ?? `status ${exit.code}`;
+		this.#options.logger.info(`exiting because ${name} exited with ${result}`);
+		if (isFailure(exit) && !program.exitedOnRequest) this.failure = `its program has ended with ${result}`;
 		this.#closing.abort(exitCodeForChild(exit, compat));
 	}
 
@@ -205,9 +212,7 @@ class ChildRunner implements Runner {
 	#fail(error: unknown): void {
 		this.#options.onError(errorMessage(error));
 		this.#supervisor.kill("disco-env cannot continue; correct the error above");
-		// Without a goodbye, the status reports that nothing follows the changes any more.
-		this.#session?.close();
-		this.#session = undefined;
+		if (!this.#closing.signal.aborted) this.failure = describeCause(error);
 		this.#closing.abort(exitCodeForError(error));
 	}
 

@@ -44,6 +44,10 @@ export function beginTrial(tried: Revision, given: Revision | undefined, last: T
 	return { tried, previous, endMs: nowMs + trialMs };
 }
 
-export function failsTrial({ endMs }: Trial, { code, signal }: ChildExitStatus, exitedAtMs: number): boolean {
-	return exitedAtMs < endMs && (signal === null ? !stopCodes.has(code) : crashSignals.has(signal));
+export function failsTrial({ endMs }: Trial, exit: ChildExitStatus, exitedAtMs: number): boolean {
+	return exitedAtMs < endMs && isFailure(exit);
+}
+
+export function isFailure({ code, signal }: ChildExitStatus): boolean {
+	return signal === null ? !stopCodes.has(code) : crashSignals.has(signal);
 }

@@ -4,7 +4,8 @@ import { resolve } from "node:path";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Announcement } from "../api/index.ts";
 
-// Tells the agent that a tool has refused its configuration or a template. Otherwise only the tool's log would show it.
+// Tells the agent that a tool has refused its configuration or a template, or that its program has failed. Otherwise
+// only the tool's log would show it.
 
 /** How long a tool that exits waits for the agent. */
 const timeoutMs = 1_000;
@@ -42,43 +43,50 @@ interface RefusedStart {
 	readonly destinations: readonly string[];
 }
 
+/** Opens a client. Without a token, it lets a tool report that it cannot read its token. */
+type OpenClient = (options: { readonly hasToken: boolean }) => Client | Promise<Client>;
+
 /**
  * Leaves a warning in the status, which lasts until a tool runs with the same configuration or destination. A first
  * attempt leaves none, because its correction may use other paths: somebody sees it in a terminal, or its files do not
  * exist. Never fails.
  */
-export async function announceRefusedStart(
-	start: RefusedStart,
-	openClient: () => Client | Promise<Client>,
-): Promise<void> {
+export async function announceRefusedStart(start: RefusedStart, openClient: OpenClient): Promise<void> {
 	const destinations = start.destinations.filter((path) => existsSync(path));
 	const hasConfigFiles = start.configPaths.length > 0 && start.configPaths.every((path) => existsSync(path));
-	if (process.stderr.isTTY || (destinations.length === 0 && !hasConfigFiles)) return;
+	if (destinations.length === 0 && !hasConfigFiles) return;
 
-	const configuration = identifyConfiguration(start.configPaths);
 	const blank = { Name: "", WaitsFor: [], Uses: [], ChangedAt: "", Cause: "", Error: "", Diff: "" };
-	let client: Client | undefined;
+	const Files = destinations.map((Destination) => ({ ...blank, Destination, State: "failed" as const }));
+	const Configuration = identifyConfiguration(start.configPaths);
+	await announceExit(start.name, start.cause, { Files, ...(Configuration && { Configuration }) }, openClient);
+}
+
+/** Leaves a warning about a tool that exits because of a failure, unless that is shown in a terminal. Never fails. */
+export async function announceExit(
+	name: string,
+	cause: string,
+	job: Pick<Announcement, "Files" | "Configuration">,
+	openClient: OpenClient,
+): Promise<void> {
+	if (process.stderr.isTTY) return;
+
+	async function send(hasToken: boolean): Promise<void> {
+		const client = await openClient({ hasToken });
+		const Summary = `it has exited (${cause}), so it no longer follows changes; correct the cause that its log shows, and start it again`;
+		// Without a start time, the status does not take the tool for one that is still starting.
+		const identity = { Name: name, ID: String(process.pid), Host: hostname(), Version: "", StartedAt: "" };
+		await client.consumers
+			.announce({ ...identity, Ready: false, Summary, ...job, HasExited: true }, { timeoutMs })
+			.finally(() => client.close());
+	}
+
 	try {
-		client = await openClient();
-		await client.consumers.announce(
-			{
-				Name: start.name,
-				ID: String(process.pid),
-				Host: hostname(),
-				Version: "",
-				// Without a start time, the status does not take the tool for one that is still starting.
-				StartedAt: "",
-				Ready: false,
-				Summary: `it has exited (${start.cause}), so it no longer follows changes; correct the configuration or template, and start it again`,
-				Files: destinations.map((Destination) => ({ ...blank, Destination, State: "failed" })),
-				...(configuration && { Configuration: configuration }),
-				HasExited: true,
-			},
-			{ timeoutMs },
-		);
+		await send(true).catch((error: unknown) => {
+			if (errorCode(error) !== "TOKEN_FILE_UNREADABLE") throw error;
+			return send(false);
+		});
 	} catch {
 		// The tool has printed why it exits. That the agent is down, or is Consul, would only distract from that.
-	} finally {
-		client?.close();
 	}
 }

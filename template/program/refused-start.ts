@@ -13,24 +13,26 @@ export async function reportInvalidConfig(commandLine: CommandLine, error: unkno
 		// The flags or variables are invalid themselves, so the agent is unknown.
 		return;
 	}
-	await report(commandLine, config, describeCause(error));
+	await reportExit(commandLine, config, describeCause(error));
 }
 
-/** Tells the agent that the program exits because of a template, if one has failed. */
-export async function reportFailedTemplate(
+/** Tells the agent that disco-template exits with this code because of a template or its `-exec` program. */
+export async function reportFailure(
 	commandLine: CommandLine,
 	config: RuntimeConfig,
 	status: Status,
+	code: number,
 ): Promise<void> {
 	const failed = status.Templates.find(({ State }) => State === "failed");
-	if (failed !== undefined) await report(commandLine, config, `the template ${failed.Name} has failed`);
+	await reportExit(commandLine, config, failed ? `the template ${failed.Name} has failed` : `status ${code}`);
 }
 
-async function report({ configPaths }: CommandLine, config: RuntimeConfig, cause: string): Promise<void> {
+export async function reportExit({ configPaths }: CommandLine, config: RuntimeConfig, cause: string): Promise<void> {
 	// The status misses a balancer by its routes.
 	if (!isAnnounced(config) || config.etcdAddress !== undefined || config.routes !== undefined) return;
 
 	const destinations = config.templates.map(({ destination }) => destination);
-	const openClient = async () => (await openSource(config, () => {})).client;
+	const tokenless = { ...config, consul: { ...config.consul, tokenFile: undefined } };
+	const openClient = async ({ hasToken = true }) => (await openSource(hasToken ? config : tokenless, () => {})).client;
 	await announceRefusedStart({ name: "disco-template", cause, configPaths, destinations }, openClient);
 }

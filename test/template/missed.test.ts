@@ -193,3 +193,28 @@ test.each([
 	},
 	120_000,
 );
+
+test.each([
+	["a program that fails at once", ["sh", "-c", "exit 3"], "its program has ended with status 3"],
+	["a program that is missing", ["gone"], "it has exited"],
+	["a token file that is missing", ["-consul-token-file", "missing.token", "true"], "TOKEN_FILE_UNREADABLE"],
+	["no program that succeeds", ["true"], undefined],
+	["no failure with -once", ["-once", "false"], undefined],
+])("disco-env announces %s", async (_, words, summary) => {
+	await agent.client.kv.put("settings/A", "1");
+	const args = ["dist/disco-env.js", "-consul-addr", agent.address, "-prefix", "settings", ...words];
+	const tool = background(process.execPath, args);
+	await tool.exited;
+
+	const findWarning = async () => (await announced(tool).then((each) => (each?.StartedAt ? undefined : each)))?.Summary;
+	await expect.poll(findWarning, { timeout: 30_000 }).toEqual(summary && expect.stringContaining(summary));
+});
+
+test("disco-template announces a program that fails at once, and a token file that is missing", async () => {
+	await render("crashing", "text", "-exec", "false").exited;
+	await expect.poll(listExited, { timeout: 30_000 }).toContainEqual(expect.stringContaining("(status 1)"));
+
+	file("locked", "from the last run");
+	await render("locked", "text", "-consul-token-file", path("missing.token")).exited;
+	await expect.poll(listExited, { timeout: 30_000 }).toContainEqual(expect.stringContaining("TOKEN_FILE_UNREADABLE"));
+});

@@ -226,3 +226,20 @@ it("warns about a tool on this machine that starts with an unknown token, until 
 	list.recordAnnouncement(base, "127.0.0.1", "owner", "secret");
 	expect(states()).toEqual(["disco-template true"]);
 });
+
+it("lists a tool that exits without a token once, without its text, and only while it keeps failing", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1", base.Host);
+	const exit = (more: object) => list.recordTokenlessExit({ ...base, Summary: "anything", HasExited: true, ...more });
+
+	expect([exit({ Host: "elsewhere" }), exit({ Name: "curl" })]).toEqual([false, false]);
+	for (const ID of ["1", "2", "3"]) {
+		exit({ ID });
+		clock.advance(100_000);
+	}
+	expect(list.current()).toMatchObject([
+		{ Ready: false, Summary: expect.stringContaining("its token cannot be read") },
+	]);
+	clock.advance(30_000);
+	expect(list.current()).toEqual([]);
+});

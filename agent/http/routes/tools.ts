@@ -126,8 +126,10 @@ function announce(request: ApiRequest, { toolLog: log, config }: Context): Reply
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
 
 	// Announcements affect the cluster's status, so anonymous clients may not send them if the default policy is `deny`.
-	if (isAnonymous && config.defaultAclPolicy === "deny")
+	if (isAnonymous && config.defaultAclPolicy === "deny") {
+		if (announcement.HasExited && isLocalCaller(request)) log?.recordTokenlessExit(announcement);
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
+	}
 
 	const outcome = log?.recordAnnouncement(announcement, request.clientAddress(), owner, request.token);
 	if (outcome === "too-many-tools") return plainText(429, "This agent has reached its limit of announced tools");
