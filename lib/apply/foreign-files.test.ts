@@ -51,6 +51,16 @@ it("reports a file that is written with its own text at most three times, and no
 	expect(reports).toEqual([false, true, true, true, false]);
 });
 
+it("notices a replacement before a later run of a command that does not touch its file", async () => {
+	const { path, files, compare } = await prepare();
+	const afterCommand = files.allowEditsByCommand(() => [path]);
+	await afterCommand();
+
+	utimesSync(path, 1, 1);
+	await afterCommand();
+	expect((await compare()).wasReplaced).toBe(true);
+});
+
 it.each([
 	[0o600, 0o644],
 	[0o644, 0o600],

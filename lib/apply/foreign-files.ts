@@ -135,24 +135,25 @@ export class WrittenFiles<Content> {
 
 	/**
 	 * Returns a function to call after each run of the command for these files. A command such as `mv` or `sed -i`
-	 * changes its file every time, which is no foreign change. A change during a single later run is one. If another
-	 * command reads the files too, this run does not settle that they were replaced and put back.
+	 * changes its file every time, which is no foreign change. A change during a single later run is one.
 	 */
-	allowEditsByCommand(paths: () => readonly string[], { isOnlyReader = true } = {}): () => Promise<void> {
+	allowEditsByCommand(paths: () => readonly string[]): () => Promise<void> {
 		let hadEdited = true;
 		return async () => {
-			const edited: [string, Entry<Content>][] = [];
+			let hasEdited = false;
 			for (const path of paths()) {
 				const entry = this.#entries.get(path);
-				if (entry !== undefined && !entry.isDisowned && (await this.look(path))?.isForeign) edited.push([path, entry]);
-				if (entry !== undefined && isOnlyReader) entry.wasReplaced = false;
-			}
+				if (entry === undefined || entry.isDisowned) continue;
 
-			for (const [path, entry] of edited) {
-				if (hadEdited) entry.stamp = inspect(path)?.stamp ?? "";
-				else entry.isDisowned = true;
+				const { wasReplaced = false } = entry;
+				const isForeign = (await this.look(path))?.isForeign === true;
+				hasEdited ||= isForeign || (entry.wasReplaced === true && !wasReplaced);
+				if (hadEdited) entry.wasReplaced = wasReplaced;
+
+				if (isForeign && hadEdited) entry.stamp = inspect(path)?.stamp ?? "";
+				else if (isForeign) entry.isDisowned = true;
 			}
-			hadEdited = edited.length > 0;
+			hadEdited = hasEdited;
 		};
 	}
 

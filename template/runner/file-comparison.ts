@@ -70,8 +70,10 @@ export class FileComparison {
 	}
 
 	async #compare(state: TemplateState) {
-		const found = state.isFresh && !this.#isBusy(state) ? await state.spec.compare?.() : undefined;
+		const { isFresh } = state;
+		const found = this.#isBusy(state) ? undefined : await state.spec.compare?.();
+		// Loading a file again writes nothing, so it needs no fresh data.
 		if (found?.wasReplaced && !state.spec.needsChange) this.#replaced.add(state);
-		return found;
+		return isFresh ? found : undefined;
 	}
 }

@@ -98,11 +98,12 @@ export class Revisions {
 		this.#placed = revision;
 	}
 
-	/** Writes the revision on the disk again if somebody else has changed its files, and returns whether it has. */
+	/** Writes the revision on the disk again if somebody else has changed its files, and returns whether they had. */
 	async replaceForeign(): Promise<boolean> {
-		if (!(await this.#spec.compare?.())?.mayRewrite) return false;
-		this.#recordWrite(await this.#spec.write(this.#placed.text ?? "", { keepsPlaced: false }));
-		return true;
+		const { mayRewrite = false, wasReplaced = false } = (await this.#spec.compare?.()) ?? {};
+		if (wasReplaced) this.#recordWrite({ changed: false, hasReplacedForeign: true });
+		if (mayRewrite) this.#recordWrite(await this.#spec.write(this.#placed.text ?? "", { keepsPlaced: false }));
+		return mayRewrite || wasReplaced;
 	}
 
 	#recordWrite(written: Written): void {

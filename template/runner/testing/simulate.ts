@@ -229,8 +229,6 @@ class World {
 		await this.elapse(2 * dataMs);
 		this.#expectCaughtUp("after a good change");
 
-		// A file that was swapped while it was rolled back is loaded again only now.
-		if (this.#machine.replaced.size > 0) await this.elapse(foreignMs);
 		const { runs } = this.#machine;
 		await this.elapse(foreignMs);
 		if (this.#machine.runs > runs) this.#violate("a command runs without a reason");

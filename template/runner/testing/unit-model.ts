@@ -96,10 +96,6 @@ export function unitModel(setup: TemplateSetup, { machine, template, connect, un
 		confirm: () => haproxy.confirm(),
 		async afterCommand({ kind }) {
 			if (kind === "rollback") haproxy.rolledBack();
-			if (program !== undefined && !machine.setup.hasExec) machine.replaced.delete(name);
-		},
-		async afterExec() {
-			if (program === undefined && machine.setup.hasExec) machine.replaced.delete(name);
 		},
 		async onChangeApplied() {
 			await unlessKilled();
