@@ -27,7 +27,7 @@ export async function checkWithHaproxy(
 
 	throw new DiscoError(
 		"HAPROXY_REJECTS_FILE",
-		`${destination}: ${errorMessage(error)}; keeping the old file. If another HAProxy runs it, set the template's check`,
+		`${destination}: ${errorMessage(error)}; keeping the old file. If your HAProxy accepts it, for example as another user or with further files, set the template's check`,
 		{ cause: error },
 	);
 }

@@ -336,7 +336,7 @@ export class Driver {
 			return hasFile && !this.#connections.some(({ awaitsProcess }) => awaitsProcess) ? "current" : "unknown";
 		}
 
-		if (this.#isStart && !this.#state.isDue) return "unstarted";
+		if (this.#isStart && !this.#state.isDue) return this.#disk.file.text === "" ? "unknown" : "unstarted";
 		const kind = this.#deps.once ? this.#findOnlyTrouble() : this.#state.trouble?.kind;
 		if (kind === undefined) return "unknown";
 		if (kind === "down") return "down";

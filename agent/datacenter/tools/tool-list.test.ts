@@ -237,9 +237,7 @@ it("lists a tool that exits without a token once, without its text, and only whi
 		exit({ ID });
 		clock.advance(100_000);
 	}
-	expect(list.current()).toMatchObject([
-		{ Ready: false, Summary: expect.stringContaining("its token cannot be read") },
-	]);
+	expect(list.current()).toMatchObject([{ Ready: false, Summary: expect.stringContaining("had no token") }]);
 	clock.advance(30_000);
 	expect(list.current()).toEqual([]);
 });
