@@ -193,7 +193,7 @@ function readClientOptions(variables = process.env) {
 	return clientOptionsFromEnvironment(withLegacyToken(variables), { followsTokenFile: true });
 }
 
-/** Tells the agent that disco-env exits because of a failure. A service that keeps failing would otherwise go unseen. */
+/** Tells the agent that disco-env exits because of a failure. A crash loop would otherwise go unseen. */
 async function reportFailure(config: Config, cause: string): Promise<void> {
 	if (config.once || config.compat) return;
 

@@ -32,7 +32,8 @@ export async function reportExit({ configPaths }: CommandLine, config: RuntimeCo
 	if (!isAnnounced(config) || config.etcdAddress !== undefined || config.routes !== undefined) return;
 
 	const destinations = config.templates.map(({ destination }) => destination);
-	const tokenless = { ...config, consul: { ...config.consul, tokenFile: undefined } };
+	const { tokenFile: _, ...consul } = config.consul;
+	const tokenless = { ...config, consul };
 	const openClient = async ({ hasToken = true }) => (await openSource(hasToken ? config : tokenless, () => {})).client;
 	await announceRefusedStart({ name: "disco-template", cause, configPaths, destinations }, openClient);
 }
