@@ -26,7 +26,7 @@ interface LiveCatalog {
 	readonly holdingChecks: Set<string>;
 }
 
-/** What the snapshot loses. */
+/** The records of the snapshot that the restore drops. */
 interface Losses {
 	/** The nodes that have another ID by now, or another name. */
 	readonly replacedNodes: Set<string>;

@@ -4,7 +4,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { eventually, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { prepareExampleSite } from "./example-site.ts";
-import { startWithOneInstance } from "./example-steps.ts";
+import { startWithOneInstance, visit } from "./example-steps.ts";
 
 // Tests the usual edits of the templates in examples/haproxy, and their Handlebars version.
 
@@ -65,4 +65,22 @@ test.each([
 	const text = await render("haproxy.hbs");
 	expect(text).toBe(await render("haproxy.ctmpl"));
 	for (const value of Object.values(variables)) expect(text).toContain(value);
+});
+
+test("the Handlebars version reloads only for a new service, and loses no request", async () => {
+	const site = prepareExampleSite(agent);
+	const { first } = await startWithOneInstance(site, wordsFor("haproxy.hbs"));
+	const crowd = await visit(site);
+
+	await site.addInstance("w", { service: "web" });
+	await site.serves(["w"], "web");
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+	await first.deregister();
+	await site.serves(["b"]);
+	await first.stop();
+	await crowd.revisit();
+
+	expect((await crowd.stop()).failures).toEqual({});
+	expect(site.reloads()).toBe(2);
 });

@@ -26,9 +26,9 @@ export function sharesFile(a: Tool, b: Tool): boolean {
 	return b.Files.some(({ Destination }) => Destination !== "" && destinations.has(Destination));
 }
 
-/** Returns whether both tools are a disco-env for the same program, as replicas are. */
+/** Returns whether both tools are a disco-env for the same program and sources, as replicas are. */
 export function sharesProgram(a: Tool, b: Tool): boolean {
-	const describe = ({ Files }: Tool) => Files.map(({ Name, Destination }) => [Name, Destination]);
+	const describe = ({ Files }: Tool) => Files.map(({ Name, Destination, Uses }) => [Name, Destination, Uses]);
 	return a.Name === "disco-env" && a.Name === b.Name && isDeepStrictEqual(describe(a), describe(b));
 }
 

@@ -241,3 +241,27 @@ it("lists a tool that exits without a token once, without its text, and only whi
 	clock.advance(30_000);
 	expect(list.current()).toEqual([]);
 });
+
+it("a replica with the same process ID in another container does not hide a rejected token", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1");
+	const announce = (Host: string) => list.recordAnnouncement({ ...base, Host }, "10.0.0.2", Host, `secret ${Host}`);
+
+	announce("a");
+	announce("b");
+	list.rejectToken("secret a", base.ID);
+	clock.advance(1_000);
+	announce("b");
+	expect(list.current().map(({ Ready }) => Ready)).toEqual([false, true]);
+});
+
+it("a disco-env that gives other keys to a program of the same name does not replace a failed one", () => {
+	const list = new ToolList(new FakeClock(), "n1", base.Host);
+	for (const [ID, HasExited] of [["api", true] as const, ["web", false] as const]) {
+		const Uses = [{ Kind: "prefix", Name: ID }];
+		const Files = [{ Name: "environment of node", Destination: "", State: "rendered", WaitsFor: [], Uses }];
+		const announcement = { ...base, Name: "disco-env", ID, Files, HasExited };
+		list.recordAnnouncement(announcement as unknown as ReceivedAnnouncement, "127.0.0.1", "");
+	}
+	expect(list.current()).toHaveLength(2);
+});
