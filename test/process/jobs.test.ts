@@ -67,7 +67,7 @@ test.each([
 	["lock jobs/usr1", "USR1"],
 	["watch -type=nodes", "QUIT"],
 ])("as process 1, disco %s passes SIG%s on", async (args, signal) => {
-	const script = `trap 'echo graceful; exit' ${signal}; kill -${signal} 1; while :; do sleep 0.02; done`;
+	const script = `trap 'echo graceful; exit 0' ${signal}; kill -${signal} 1; while :; do sleep 0.02; done`;
 	const words = ["--pid", "--fork", "--mount-proc", "--kill-child", ...discoWords, ...args.split(" "), script];
 
 	const { exitCode, stdout } = await outcome("unshare", words, { env: { CONSUL_HTTP_ADDR: agent.address } });
