@@ -18,9 +18,15 @@ const pauseMs = 200;
 export async function readStatus(client: Client, options: VerdictOptions): Promise<ClusterStatus> {
 	const deadlineMs = performance.now() + settleMsMax;
 	for (;;) {
-		const status = await client.status.verdict({ ...options, timeoutMs: requestTimeoutMs });
+		const status = await readVerdict(client, { ...options, timeoutMs: requestTimeoutMs });
 		const isPending = status.Problems.some(({ Code }) => Code === "starting" || Code === "route-missing");
 		if (!isPending || status.Status === "failure" || performance.now() >= deadlineMs) return status;
 		await pause(pauseMs);
 	}
+}
+
+/** The time that a request waits for a busy agent looks like a difference of the clocks, so that is measured twice. */
+async function readVerdict(client: Client, options: VerdictOptions): Promise<ClusterStatus> {
+	const status = await client.status.verdict(options);
+	return status.Problems.some(({ Code }) => Code === "clock-differs") ? client.status.verdict(options) : status;
 }

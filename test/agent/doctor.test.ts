@@ -170,6 +170,18 @@ describe("disco doctor finds", () => {
 		expect((await doctor(passedOn)).codes).toEqual(["CLOCK_DIFFERS"]);
 	});
 
+	it("takes one delayed request for no difference of the clocks", async () => {
+		let delayed = 0;
+		const passedOn = await startFakeAgent((request, response) => {
+			const url = request.url?.replace(/clock=\d+/, (text) => (delayed++ > 0 ? text : `clock=${Date.now() - 3_000}`));
+			fetch(`http://${agent.httpAddress}${url}`).then(async (reply) => {
+				const body = Buffer.from(await reply.arrayBuffer());
+				response.writeHead(reply.status, { "Content-Type": "application/json" }).end(body);
+			}, response.destroy);
+		});
+		expect((await doctor(passedOn)).codes).toEqual([]);
+	});
+
 	it("NO_LEADER", async () => {
 		const dir = temporaryDir();
 		const args = ["-data-dir", dir, "-node=n2", "-http-port=18500", "-dns-port=-1", "-log-level=warn"];
