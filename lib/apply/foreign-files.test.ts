@@ -38,7 +38,7 @@ it("reports once that a file was moved away and back, because its program may ha
 	expect(await compare()).toEqual({ foreign: [], mayRewrite: false });
 });
 
-it("reports a file that is written with its own text at most three times, and not if its command does that", async () => {
+it("reports a file that is written with its own text at most three times in a row, and not if its command does that", async () => {
 	const { path, files, compare } = await prepare();
 	utimesSync(path, 9, 9);
 	await files.allowEditsByCommand(() => [path])();
@@ -49,6 +49,10 @@ it("reports a file that is written with its own text at most three times, and no
 		utimesSync(path, time, time);
 	}
 	expect(reports).toEqual([false, true, true, true, false]);
+
+	for (let time = 0; time <= 10; time++) expect((await compare()).wasReplaced).toBeUndefined();
+	utimesSync(path, 7, 7);
+	expect((await compare()).wasReplaced).toBe(true);
 });
 
 it("notices a replacement before a later run of a command that does not touch its file", async () => {

@@ -11,6 +11,8 @@ import { followWorkingDirectory } from "../process/working-directory.ts";
 export const comparisonIntervalMs = 30_000;
 /** How many comparisons in a row may find the same text replaced. Each rewrite can restart a program. */
 const rewritesMax = 3;
+/** After this many comparisons without a replacement, the next one is no reaction to our last command. */
+const calmComparisons = 10;
 /** The times that one system call sets differ by less than this. */
 const sameMomentMs = 10;
 /** A larger foreign file is not read. */
@@ -34,6 +36,8 @@ interface Entry<Content> {
 	wasReplaced?: boolean;
 	/** How often that has been reported for this text. A program may replace its file whenever it starts. */
 	replacements: number;
+	/** The number of comparisons since the last replacement. */
+	calm?: number;
 	rewrites: number;
 	/** Whether the file was found changed after a run that does not count as its editor. */
 	isDisowned?: boolean;
@@ -103,6 +107,8 @@ export class WrittenFiles<Content> {
 				this.#log.info(`${path} was replaced by somebody else, and has the right text again`);
 				wasReplaced = true;
 			}
+			entry.calm = entry.wasReplaced ? 0 : (entry.calm ?? 0) + 1;
+			if (entry.calm >= calmComparisons) entry.replacements = 0;
 			entry.wasReplaced = false;
 		}
 		return { foreign, mayRewrite, ...(wasReplaced && { wasReplaced }) };
