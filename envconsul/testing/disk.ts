@@ -6,6 +6,8 @@ export class ModelDisk {
 	text: string | undefined;
 	foreignCopy: string | undefined;
 	isFull = false;
+	/** Whether somebody has replaced the file and put it back since the tool last looked. */
+	wasReplaced = false;
 	#marker: { readonly change: string; readonly used: number } | undefined;
 
 	/** The value of `A` in the file. */
@@ -60,7 +62,10 @@ export class ModelDisk {
 				compare: () =>
 					step(() => {
 						if (entry !== undefined && !isForeign()) entry.rewrites = 0;
-						return { foreign: isForeign() ? [path] : [], mayRewrite: isForeign() && (entry?.rewrites ?? 0) < 3 };
+						const { wasReplaced } = this;
+						this.wasReplaced = false;
+						const mayRewrite = isForeign() && (entry?.rewrites ?? 0) < 3;
+						return { foreign: isForeign() ? [path] : [], mayRewrite, wasReplaced };
 					}),
 				keepForeign: () =>
 					step(() => {

@@ -29,6 +29,17 @@ function tamper(run: Run, text: string | undefined): void {
 	run.tamperedAtMs = run.world.clock.monotonicMs();
 }
 
+/** Makes a program that reads the file load another text, and puts the right one back at once. */
+function swap(run: Run): void {
+	const { world } = run;
+	const { file, onChange } = world.config;
+	if (file === undefined || onChange.kind === "restart" || world.served === undefined || world.isBusy) return;
+
+	tamper(run, world.disk.text);
+	world.disk.wasReplaced = true;
+	world.served = "foreign";
+}
+
 const disturbances: Readonly<Record<string, (run: Run) => void>> = {
 	"a new value": (run) => change(run, fresh(run, "new")),
 	"an earlier value": (run) => change(run, run.pick(["first", "second"])),
@@ -43,6 +54,7 @@ const disturbances: Readonly<Record<string, (run: Run) => void>> = {
 	"the faults end": ({ world }) => heal(world),
 	"the file is replaced": (run) => tamper(run, "A=foreign\n"),
 	"the file is deleted": (run) => tamper(run, undefined),
+	"the file is swapped": swap,
 	"the agent goes away": ({ world }) => void Object.assign(world, { isAgentUp: false }),
 	"the agent returns with other data": (run) => {
 		run.world.isAgentUp = true;
