@@ -20,6 +20,7 @@ export interface Revision {
 export class Revisions {
 	readonly #spec: RunnerTemplate;
 	readonly #onWritten: (written: Written) => void;
+	readonly #hasExecCommand: boolean;
 	/** What an earlier run has left on the disk. */
 	readonly inherited: Revision;
 	#wanted: Revision;
@@ -28,8 +29,9 @@ export class Revisions {
 	/** Why the wanted revision is not on the disk. It outlasts the changes of other files with the same command. */
 	rollback: Problem | undefined;
 
-	constructor(spec: RunnerTemplate, onWritten: (written: Written) => void) {
+	constructor(spec: RunnerTemplate, hasExecCommand: boolean, onWritten: (written: Written) => void) {
 		this.#spec = spec;
+		this.#hasExecCommand = hasExecCommand;
 		this.#onWritten = onWritten;
 		this.inherited = {
 			text: undefined,
@@ -95,6 +97,9 @@ export class Revisions {
 
 		if (revision === this.#fallback) this.#recordWrite({ changed: false, ...(await this.#spec.restore?.()) });
 		else this.#recordWrite(await this.#spec.write(revision.text ?? "", { keepsPlaced: true }));
+
+		// Anybody may have started the program of an `-exec` command with the file that has just been replaced.
+		if (this.#hasExecCommand && revision.forExec !== this.#placed.forExec) revision.forExec = {};
 		this.#placed = revision;
 	}
 

@@ -16,6 +16,13 @@ test("OK implies that the program has the current data, and disco-template catch
 	expect(await findViolations(800)).toEqual([]);
 });
 
+test.each([
+	["the program of -exec is started by hand just before a rollback", 132_912],
+	["two files of one command are broken, and are corrected one after the other", 44_862],
+])("that also holds if %s", async (_, seed) => {
+	expect((await simulate(seed)).violations).toEqual([]);
+});
+
 test("the simulation finds the false OK of a tool that never looks at its files", async () => {
 	vi.spyOn(FileComparison.prototype, "start").mockReturnValue();
 	expect((await findViolations(24)).join()).toContain("OK although the program is behind");

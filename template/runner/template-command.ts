@@ -85,7 +85,7 @@ export class TemplateCommand {
 
 	/** Tells the applier what is wanted. Call it after the templates' writes, and never during a round. */
 	update(): void {
-		const { wanted = [], good = [], isCurrent, problem } = this.#applier;
+		const { wanted = [], good = [], loaded, isCurrent, problem } = this.#applier;
 		const files = this.states.map((state) => state.files);
 		const newer = [...files.entries()].filter(
 			([at, each]) => each.wanted === each.placed && each.wanted !== wanted[at],
@@ -104,8 +104,10 @@ export class TemplateCommand {
 			if (isTextReplaced && each.rollback && each.wanted === wanted[at])
 				each.rollback = { ...each.rollback, isFinal: false };
 
-		// A file that was rolled back stays out while a newer one is tried, so that it cannot hold that one back.
-		this.#applier.want(files.map(({ placed }) => placed));
+		// A file that was rolled back stays out while a newer one is tried, so that it cannot hold that one back. It can do
+		// no harm if its rollback has failed too, and the newer one stays in any case.
+		const triesAll = isTextReplaced && loaded === undefined && !newer.some(([, { placed }]) => placed.canRollBack);
+		this.#applier.want(files.map((each) => (triesAll ? each.wanted : each.placed)));
 	}
 
 	/** Reports a write that needs no command. */
