@@ -19,6 +19,7 @@ export {
 	announcementBytesMax,
 	CommitTimes,
 	encodeRenewal,
+	keepToolsFile,
 	parseSubject,
 	parseTrafficQuestion,
 	routeTrafficBody,

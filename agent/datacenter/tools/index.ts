@@ -5,3 +5,4 @@ export { announcementBody, announcementBytesMax, encodeRenewal, parseSubject, to
 export { turnWaitMs } from "./request-relay.ts";
 export { toolEndpoints } from "./tool-endpoints.ts";
 export { ToolLog } from "./tool-log.ts";
+export { keepToolsFile } from "./tools-file.ts";

@@ -218,8 +218,7 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 
 	const tools: ReceivedReport["Tools"][number][] = [];
 	for (const each of input.Tools ?? []) {
-		const tool = toolBody(each, `Tools[${tools.length}]`);
-		tools.push({ ...toAnnouncement(tool), Node: truncateText(tool.Node), Address: truncateText(tool.Address) });
+		tools.push(decodeTool(each, `Tools[${tools.length}]`));
 		if (encoded.length > smallLengthMax) yield;
 	}
 
@@ -232,6 +231,12 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 		SentMs: sentMs,
 		Updates: input.Updates,
 	};
+}
+
+/** Fails with `JSON_FIELD_INVALID`. */
+export function decodeTool(...field: Parameters<typeof toolBody>): ReceivedReport["Tools"][number] {
+	const tool = toolBody(...field);
+	return { ...toAnnouncement(tool), Node: truncateText(tool.Node), Address: truncateText(tool.Address) };
 }
 
 /** If a report is no longer than this, its tools are decoded without yielding to the event loop. */

@@ -56,3 +56,12 @@ export function toSilentTool({ Name, ID, Host, Version, StartedAt, Node, Address
 	const advice = `check the ${role}'s log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentRetentionMs[role] / 60_000} minutes`;
 	return { ...silent, Summary: text, Files: [], Problems: [{ Code: `${role}-silent`, Text: text, Advice: advice }] };
 }
+
+/** Leaves out what changes with each rendering, or can quote a file. */
+export function withoutDetails({ Changes: _, Files, ...tool }: Tool): Tool {
+	const none = { WaitsFor: [], ChangedAt: "", Cause: "", Error: "", Diff: "" };
+	return {
+		...tool,
+		Files: Files.map(({ Name, Destination, State, Uses }) => ({ Name, Destination, State, Uses, ...none })),
+	};
+}
