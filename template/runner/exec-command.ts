@@ -1,5 +1,5 @@
 import { Applier } from "../../lib/apply/applier.ts";
-import type { Problem, Purpose } from "../../lib/apply/steps.ts";
+import type { Purpose } from "../../lib/apply/steps.ts";
 import type { DiscoError } from "../../lib/errors.ts";
 import { type CommandContext, isSameList, lastAttemptError, mostUrgent, slowCommandMs } from "./command-context.ts";
 import { asDiscoError } from "./errors.ts";
@@ -11,9 +11,9 @@ type Version = readonly object[];
 
 /** Gives the `-exec` command or program the files of all templates. */
 export class ExecCommand {
+	readonly applier: Applier<Version>;
 	readonly #settings: RunnerSettings;
 	readonly #states: readonly TemplateState[];
-	readonly #applier: Applier<Version>;
 	readonly #inherited: Version;
 	/** The first run waits until all templates are rendered. */
 	#stage: "unstarted" | "first" | "started" = "unstarted";
@@ -27,7 +27,7 @@ export class ExecCommand {
 		this.#states = states;
 		this.#inherited = states.map(({ files }) => files.inherited.forExec);
 
-		this.#applier = new Applier<Version>(
+		this.applier = new Applier<Version>(
 			{ ...context, name: "exec", inherited: { version: this.#inherited, isLoaded: true } },
 			{
 				isSame: isSameList,
@@ -37,7 +37,7 @@ export class ExecCommand {
 				onApplied: async () => execMark?.clear(),
 				onFailure: ({ error }, purpose) => {
 					if (this.#crash === undefined) context.onFailure(error, purpose, states);
-					else this.#applier.stop();
+					else this.applier.stop();
 				},
 				onGiveUp: () => context.onNotice(lastAttemptError("exec")),
 			},
@@ -56,20 +56,12 @@ export class ExecCommand {
 		return awaitsExec && (this.#stage === "first" || isSlow);
 	}
 
-	get problem(): Problem | undefined {
-		return this.#applier.problem;
-	}
-
-	get isDue(): boolean {
-		return this.#applier.isDue;
-	}
-
 	/**
 	 * Starts, reloads or reruns `-exec` if necessary. Call it after each pass once all templates are rendered. A template
 	 * that `isBusy` has a running command, and counts only after that. Rejects if a program cannot be started.
 	 */
 	async run(isBusy: (state: TemplateState) => boolean): Promise<void> {
-		const applier = this.#applier;
+		const { applier } = this;
 		const wanted = applier.wanted ?? [];
 		const version = this.#states.map((state, at) => (isBusy(state) ? wanted[at] : state.files.placed.forExec) ?? {});
 
@@ -91,17 +83,17 @@ export class ExecCommand {
 		const isSkipped = applier.problem?.error.code === "COMMAND_EXHAUSTED";
 		if (hasRun && !isSkipped) return;
 		const error = await this.#settings.onRendered(/* changed */ false, isSkipped);
-		if (error !== undefined) this.failedLate(error);
+		if (error !== undefined) applier.failedLate(error);
 	}
 
 	/** Replaces `run` while not all templates are rendered. Changes must wait for that, but a repair must not. */
 	async runEarly(): Promise<void> {
-		if (this.#applier.isDue) await this.#advance();
+		if (this.applier.isDue) await this.#advance();
 	}
 
 	async #advance(): Promise<boolean> {
 		const before = this.#lastRun;
-		await this.#applier.advance();
+		await this.applier.advance();
 		if (this.#crash !== undefined) throw this.#crash;
 		return this.#lastRun !== before;
 	}
@@ -120,22 +112,5 @@ export class ExecCommand {
 		run.isOver = true;
 		for (const { spec } of this.#states) await spec.afterExec?.();
 		if (error !== undefined) throw error;
-	}
-
-	failedLate(error: DiscoError): void {
-		this.#applier.failedLate(error);
-	}
-
-	/** Reports a write that needs no run. */
-	filesChanged(): void {
-		this.#applier.filesChanged();
-	}
-
-	loadAgain(): void {
-		if (this.hasStarted) this.#applier.loadAgain();
-	}
-
-	stop(): void {
-		this.#applier.stop();
 	}
 }

@@ -21,8 +21,8 @@ export interface Round {
 /** Gives a program the files of the templates that share one command. A template without a command has its own. */
 export class TemplateCommand {
 	readonly states: readonly [TemplateState, ...TemplateState[]];
+	readonly applier: Applier<Version>;
 	readonly #context: CommandContext;
-	readonly #applier: Applier<Version>;
 	#hasRun = false;
 	#beforeVerify: (() => Promise<void>) | undefined;
 	/** The templates whose `verify` has failed in the last attempt. */
@@ -37,7 +37,7 @@ export class TemplateCommand {
 
 		this.states = states;
 		this.#context = context;
-		this.#applier = new Applier<Version>(
+		this.applier = new Applier<Version>(
 			{ ...context, name, inherited },
 			{
 				isSame: isSameList,
@@ -64,7 +64,7 @@ export class TemplateCommand {
 	}
 
 	get isDue(): boolean {
-		const { isDue, wanted = [], good = [] } = this.#applier;
+		const { isDue, wanted = [], good = [] } = this.applier;
 		if (!isDue || !isSameList(wanted, good)) return isDue;
 
 		// The run at the start waits for all of its files, because they may be from an earlier boot.
@@ -79,13 +79,13 @@ export class TemplateCommand {
 
 	/** Returns why the program may lack this template's files. */
 	problemOf({ files }: TemplateState): Problem | undefined {
-		const isLoaded = files.isAccepted && this.#applier.loaded !== undefined;
-		return files.rollback ?? (isLoaded ? undefined : this.#applier.problem);
+		const isLoaded = files.isAccepted && this.applier.loaded !== undefined;
+		return files.rollback ?? (isLoaded ? undefined : this.applier.problem);
 	}
 
 	/** Tells the applier what is wanted. Call it after the templates' writes, and never during a round. */
 	update(): void {
-		const { wanted = [], good = [], loaded, isCurrent, problem } = this.#applier;
+		const { wanted = [], good = [], loaded, isCurrent, problem } = this.applier;
 		const files = this.states.map((state) => state.files);
 		const newer = [...files.entries()].filter(
 			([at, each]) => each.wanted === each.placed && each.wanted !== wanted[at],
@@ -94,7 +94,7 @@ export class TemplateCommand {
 		if (newer.length === 0) {
 			const isIdle = isCurrent || problem?.isFinal === true;
 			if (isIdle && files.some(({ rollback }) => rollback?.isFinal === false))
-				this.#applier.want(files.map((each) => (each.rollback?.isFinal ? each.placed : each.wanted)));
+				this.applier.want(files.map((each) => (each.rollback?.isFinal ? each.placed : each.wanted)));
 			return;
 		}
 
@@ -107,16 +107,7 @@ export class TemplateCommand {
 		// A file that was rolled back stays out while a newer one is tried, so that it cannot hold that one back. It can do
 		// no harm if its rollback has failed too, and the newer one stays in any case.
 		const triesAll = isTextReplaced && loaded === undefined && !newer.some(([, { placed }]) => placed.canRollBack);
-		this.#applier.want(files.map((each) => (triesAll ? each.wanted : each.placed)));
-	}
-
-	/** Reports a write that needs no command. */
-	filesChanged(): void {
-		this.#applier.filesChanged();
-	}
-
-	loadAgain(): void {
-		this.#applier.loadAgain();
+		this.applier.want(files.map((each) => (triesAll ? each.wanted : each.placed)));
 	}
 
 	begin(): Round {
@@ -127,16 +118,12 @@ export class TemplateCommand {
 			return verifyAllowed.promise;
 		};
 
-		const ended = this.#applier.advance().then(() => this.#endRound());
+		const ended = this.applier.advance().then(() => this.#endRound());
 		return { ended, commandEnded: Promise.race([commandEnded.promise, ended]), allowVerify: verifyAllowed.resolve };
 	}
 
-	stop(): void {
-		this.#applier.stop();
-	}
-
 	#endRound(): void {
-		const { wanted, problem } = this.#applier;
+		const { wanted, problem } = this.applier;
 		this.#hasRun = true;
 		for (const [at, { files }] of this.states.entries())
 			if (files.wanted === wanted?.[at]) files.rollback = files.placed === files.wanted ? undefined : problem;
@@ -154,8 +141,8 @@ export class TemplateCommand {
 			if (isRollback) state.counts.rolledBack++;
 
 			// A retry that loaded a foreign file would count as a success of ours.
-			const isRetry = this.#applier.problem !== undefined && revision !== state.files.fallback;
-			if (isRetry && state.isConfirmed && (await state.files.replaceForeign())) this.#applier.doubt();
+			const isRetry = this.applier.problem !== undefined && revision !== state.files.fallback;
+			if (isRetry && state.isConfirmed && (await state.files.replaceForeign())) this.applier.doubt();
 		}
 	}
 
