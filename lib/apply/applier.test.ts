@@ -124,3 +124,24 @@ it("repeats a write without an end, and leaves the program alone meanwhile", asy
 	isFull = false;
 	expect([await elapse(31), applier.isCurrent]).toEqual([["new"], true]);
 });
+
+it("does not run a command whose attempts an earlier run of the tool has used up", async () => {
+	const recordFor = (version: string) => ({ path: "mark", read: () => (version === "new" ? 2 : 0), async write() {} });
+	const { applier, elapse } = prepare(() => false, { recordFor });
+	applier.want("new");
+	expect([await elapse(700), applier.problem?.error.code]).toEqual([[], "COMMAND_EXHAUSTED"]);
+
+	applier.want("newer");
+	expect([await elapse(5), applier.isCurrent]).toEqual([["newer"], true]);
+});
+
+it("ends the pause after a failure as soon as the program is seen with its files", async () => {
+	let isBroken = true;
+	const { applier, world, elapse } = prepare(() => isBroken, { fallbackFor: () => undefined });
+	applier.want("new");
+	await elapse(130);
+
+	isBroken = false;
+	world.observation = "current";
+	expect([await elapse(1), applier.isCurrent]).toEqual([["new"], true]);
+});

@@ -1180,3 +1180,15 @@ describe("steps that have had no effect", () => {
 		expect([runs, runner.report()[0]?.state, log.includes("rollback")]).toEqual([1, "rendered", false]);
 	});
 });
+
+it("verifies a file only after the commands of all changed files have run", async () => {
+	const { template, start, log } = world();
+	const verify = async () => void log.push("verify site");
+	const { give } = start([
+		template("site", (key) => key("a"), { commandKey: "site", verify }),
+		template("certificate", (key) => key("a"), { commandKey: "certificate" }),
+	]);
+	await settle();
+	await give(["a", "1"]);
+	expect(log.filter((line) => /^(run|verify)/.test(line))).toEqual(["run site", "run certificate", "verify site"]);
+});
