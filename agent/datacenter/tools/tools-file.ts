@@ -65,7 +65,7 @@ export async function keepToolsFile({ log, path, disk, activity, logger }: Depen
 
 function parseFile(content: string): readonly ExpectedTool[] {
 	return fileBody(fromPlainData(JSON.parse(content)), "tools").map(
-		({ tool, owner = "", configuration, endMinute }) => ({
+		({ tool = null, owner = "", configuration, endMinute }) => ({
 			tool: decodeTool(tool, "tool"),
 			owner,
 			configuration,
