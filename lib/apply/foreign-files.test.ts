@@ -55,6 +55,17 @@ it("reports a file that is written with its own text at most three times in a ro
 	expect((await compare()).wasReplaced).toBe(true);
 });
 
+it("does not take a change of the mode by a later run of the command for a replacement", async () => {
+	const { dir, path, files, compare } = await prepare();
+	const afterCommand = files.allowEditsByCommand(() => [path]);
+	await afterCommand();
+
+	dir.write(".app.conf.pending", "");
+	chmodSync(path, 0o640);
+	await afterCommand();
+	expect((await compare()).wasReplaced).toBeUndefined();
+});
+
 it("notices a replacement before a later run of a command that does not touch its file", async () => {
 	const { path, files, compare } = await prepare();
 	const afterCommand = files.allowEditsByCommand(() => [path]);

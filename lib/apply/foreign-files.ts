@@ -151,10 +151,11 @@ export class WrittenFiles<Content> {
 				const entry = this.#entries.get(path);
 				if (entry === undefined || entry.isDisowned) continue;
 
-				const { wasReplaced = false } = entry;
+				const { wasReplaced = false, identity } = entry;
 				const isForeign = (await this.look(path))?.isForeign === true;
 				hasEdited ||= isForeign || (entry.wasReplaced === true && !wasReplaced);
-				if (hadEdited) entry.wasReplaced = wasReplaced;
+				// A quick `chown` by the command looks like a move of the file.
+				if (hadEdited || entry.identity === identity) entry.wasReplaced = wasReplaced;
 
 				if (isForeign && hadEdited) entry.stamp = inspect(path)?.stamp ?? "";
 				else if (isForeign) entry.isDisowned = true;
