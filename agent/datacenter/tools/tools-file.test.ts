@@ -6,7 +6,7 @@ import { toAnnouncement } from "./report.ts";
 import { ToolLog } from "./tool-log.ts";
 import { keepToolsFile } from "./tools-file.ts";
 
-const path = "/data/tools.json";
+const path = "/data/tools";
 const hourMs = 3_600_000;
 
 /** A machine whose agent can be restarted. */
@@ -16,22 +16,27 @@ async function startMachine(content?: string) {
 	await disk.makeDir("/data");
 	if (content !== undefined) await disk.writeAtomic(path, Buffer.from(content));
 
-	async function startAgent(host = "a") {
+	async function startAgent({ host = "a", hasAcls = true } = {}) {
 		const log = new ToolLog(clock, "n1", host);
-		return { log, close: await keepToolsFile({ log, path, disk, activity: new Activity(clock), logger }) };
+		return {
+			log,
+			owner: hasAcls ? "id" : "",
+			close: await keepToolsFile({ log, path, hasAcls, disk, activity: new Activity(clock), logger }),
+		};
 	}
 	let agent = await startAgent();
 
 	return {
 		read: async () => Buffer.from((await disk.read(path)) ?? []).toString(),
-		async restart(host?: string) {
+		async restart(changes = {}) {
 			await agent.close();
-			agent = await startAgent(host);
+			agent = await startAgent(changes);
 		},
 		/** Lets the tools report for ten seconds. */
 		async run(...tools: readonly object[]) {
 			for (let second = 0; second < 10; second++) {
-				for (const tool of tools) agent.log.recordAnnouncement(toAnnouncement(tool), "127.0.0.1", "id", "secret");
+				for (const tool of tools)
+					agent.log.recordAnnouncement(toAnnouncement(tool), "127.0.0.1", agent.owner, "secret");
 				await clock.advanceAsync(1_000);
 			}
 		},
@@ -82,6 +87,26 @@ it("does not take a replica that returns for the restart of one that hangs", asy
 	expect(await machine.after(0)).toEqual(["7 is missed", "8 runs"]);
 });
 
+it("knows a tool again after ACLs were turned off", async () => {
+	const machine = await startMachine();
+	await machine.run(template("7"));
+	await machine.restart({ hasAcls: false });
+	for (let round = 0; round < 4; round++) await machine.run(template("7"));
+	expect(await machine.after(0)).toEqual(["7 runs"]);
+});
+
+it("knows a tool again that has got another tool's process ID after a reboot", async () => {
+	const machine = await startMachine();
+	const worker = (ID: string) => ({ ...replica(ID), Files: [{ Name: "environment of worker" }] });
+	await machine.run(replica("7"), worker("8"));
+	await machine.restart();
+
+	const later = { StartedAt: "2030-01-01T00:00:00Z" };
+	for (let round = 0; round < 4; round++)
+		await machine.run({ ...worker("7"), ...later }, { ...replica("6"), ...later });
+	expect(await machine.after(0)).toEqual(["7 runs", "6 runs"]);
+});
+
 it("does not miss a tool that has said goodbye, or one of a container that had another host name", async () => {
 	const machine = await startMachine();
 	await machine.run(template("7"));
@@ -90,7 +115,7 @@ it("does not miss a tool that has said goodbye, or one of a container that had a
 	expect(await machine.after(60_000)).toEqual([]);
 
 	await machine.run(template("8"));
-	await machine.restart("b");
+	await machine.restart({ host: "b" });
 	expect(await machine.after(60_000)).toEqual([]);
 });
 

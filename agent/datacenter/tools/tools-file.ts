@@ -15,6 +15,8 @@ const fileBody = listOf(
 interface Dependencies {
 	readonly log: ToolLog;
 	readonly path: string;
+	/** Without ACLs, tools have no owner, whatever they had before. */
+	readonly hasAcls: boolean;
 	readonly disk: Disk;
 	readonly activity: Activity;
 	readonly logger: Logger;
@@ -24,7 +26,8 @@ interface Dependencies {
  * Keeps the list of this machine's disco-template and disco-env processes in a file, so that a restart of the agent
  * does not hide one that has died or hangs. Returns a function that saves the list for the last time.
  */
-export async function keepToolsFile({ log, path, disk, activity, logger }: Dependencies): Promise<() => Promise<void>> {
+export async function keepToolsFile(deps: Dependencies): Promise<() => Promise<void>> {
+	const { log, path, hasAcls, disk, activity, logger } = deps;
 	let saved = "[]";
 	let savedVersion = -1;
 	let hasWarned = false;
@@ -32,7 +35,7 @@ export async function keepToolsFile({ log, path, disk, activity, logger }: Depen
 	try {
 		const content = await disk.read(path);
 		if (content !== undefined) saved = new TextDecoder().decode(content);
-		log.expectTools(parseFile(saved));
+		log.expectTools(parseFile(saved).map((each) => (hasAcls ? each : { ...each, owner: "" })));
 	} catch (error) {
 		logger.warn(`${path} cannot be read, so tools that have stopped are not missed: ${errorMessage(error)}`);
 	}
