@@ -13,6 +13,12 @@ import { startCounting, watch } from "./watch.ts";
  */
 export class StartFirst extends Rollout {
 	#started: readonly Container[] = [];
+	/** Whether other services connect to this one directly. */
+	#isConnectedTo = false;
+
+	protected override get mustListen(): boolean {
+		return this.#isConnectedTo;
+	}
 
 	/**
 	 * Ensures that a service's new containers will start in standby on all hosts, and waits until every balancer has
@@ -59,7 +65,7 @@ export class StartFirst extends Rollout {
 
 		for (const rollout of rollouts) {
 			rollout.#setServing(rollout.#started);
-			rollout.monitor.isSwitchedOn = true;
+			rollout.monitor.switchOn();
 		}
 		await run.journal.save();
 		await watch(rollouts, run);
@@ -71,7 +77,7 @@ export class StartFirst extends Rollout {
 	async apply(): Promise<void> {
 		const { target, run, monitor } = this;
 		const { service } = target;
-		monitor.mustListen = !target.hasRoute && (await this.dependents.inspectUsage(run)).isListening;
+		this.#isConnectedTo = !target.hasRoute && (await this.dependents.inspectUsage(run)).isListening;
 		await this.removeStopped();
 
 		while (this.#started.length < service.replicas) {
