@@ -32,7 +32,7 @@ import { readInheritedVariables } from "./variables/inherited-variables.ts";
 export async function runProgram(args: readonly string[]): Promise<number> {
 	try {
 		const compatByDefault = parseBool(process.env["DISCO_COMPAT"] ?? "") ?? false;
-		const commandLine = parseCommandLine(args, compatByDefault);
+		const commandLine = await readCommandLine(args, compatByDefault);
 		if (commandLine.action === "help") {
 			process.stdout.write(usage());
 			return 0;
@@ -48,6 +48,15 @@ export async function runProgram(args: readonly string[]): Promise<number> {
 	} catch (error) {
 		printError(errorMessage(error));
 		return exitCodeForError(error);
+	}
+}
+
+async function readCommandLine(args: readonly string[], compatByDefault: boolean): Promise<CommandLine> {
+	try {
+		return parseCommandLine(args, compatByDefault);
+	} catch (error) {
+		await reportInvalidConfig(parseCommandLine([], compatByDefault), error);
+		throw error;
 	}
 }
 

@@ -125,7 +125,7 @@ export function openSession(options: {
 	const onKeysLost = (source: AgentSource) => {
 		if (lostKeys.has(source.id)) return;
 
-		const message = `the agent no longer has the ${describeSource(source)}, but no deletion was seen, so the last values stay in use; restore the agent's data, or restart disco-env`;
+		const message = `the agent no longer has the ${describeSource(source)}, but no deletion was seen, so the last values stay in use; restore the agent's data, or write the keys again`;
 		lostKeys.set(source.id, message);
 		options.logger.error(message);
 	};

@@ -49,12 +49,16 @@ type OpenClient = (options: { readonly hasToken: boolean }) => Client | Promise<
 /**
  * Leaves a warning in the status, which lasts until a tool runs with the same configuration or destination. A first
  * attempt leaves none, because its correction may use other paths: somebody sees it in a terminal, or its files do not
- * exist. Never fails.
+ * exist. A systemd unit leaves a short one then, because nobody may see that it keeps failing. Never fails.
  */
 export async function announceRefusedStart(start: RefusedStart, openClient: OpenClient): Promise<void> {
 	const destinations = start.destinations.filter((path) => existsSync(path));
 	const hasConfigFiles = start.configPaths.length > 0 && start.configPaths.every((path) => existsSync(path));
-	if (destinations.length === 0 && !hasConfigFiles) return;
+	if (destinations.length === 0 && !hasConfigFiles) {
+		// With one ID, each attempt replaces the warning about the previous one.
+		if (isSystemdUnit()) await announceExit(start.name, start.cause, { ID: "0", Files: [] }, openClient);
+		return;
+	}
 
 	const blank = { Name: "", WaitsFor: [], Uses: [], ChangedAt: "", Cause: "", Error: "", Diff: "" };
 	const Files = destinations.map((Destination) => ({ ...blank, Destination, State: "failed" as const }));
@@ -62,11 +66,16 @@ export async function announceRefusedStart(start: RefusedStart, openClient: Open
 	await announceExit(start.name, start.cause, { Files, ...(Configuration && { Configuration }) }, openClient);
 }
 
+/** Returns whether systemd has started this very process. */
+function isSystemdUnit(): boolean {
+	return process.env["SYSTEMD_EXEC_PID"] === String(process.pid);
+}
+
 /** Leaves a warning about a tool that exits because of a failure, unless that is shown in a terminal. Never fails. */
 export async function announceExit(
 	name: string,
 	cause: string,
-	job: Pick<Announcement, "Files" | "Configuration">,
+	job: Pick<Announcement, "Files" | "Configuration"> & { readonly ID?: string },
 	openClient: OpenClient,
 ): Promise<void> {
 	if (process.stderr.isTTY) return;

@@ -1,5 +1,5 @@
 import { announceRefusedStart, describeCause } from "../../protocol/tools/refusals.ts";
-import { type CommandLine, loadConfig, type RuntimeConfig } from "../config/index.ts";
+import { type CommandLine, loadConfig, parseCommandLine, type RuntimeConfig } from "../config/index.ts";
 import type { Status } from "../report/status.ts";
 import { openSource } from "../sources/agent-client.ts";
 import { isAnnounced } from "./announced-tool.ts";
@@ -10,7 +10,19 @@ export async function reportInvalidConfig(commandLine: CommandLine, error: unkno
 	try {
 		config = loadConfig({ ...commandLine, configPaths: [] }, process.env);
 	} catch {
-		// The flags or variables are invalid themselves, so the agent is unknown.
+		return reportInvalidFlags(error);
+	}
+	await reportExit(commandLine, config, describeCause(error));
+}
+
+/** Tells the agent that the flags are invalid. Only variables then say where it is. */
+export async function reportInvalidFlags(error: unknown): Promise<void> {
+	const commandLine = parseCommandLine([]);
+	let config: RuntimeConfig;
+	try {
+		config = loadConfig(commandLine, process.env);
+	} catch {
+		// The variables are invalid too, so the agent is unknown.
 		return;
 	}
 	await reportExit(commandLine, config, describeCause(error));

@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { errorCode } from "../../lib/errors.ts";
-import { readProcFile } from "../../lib/process/process-table.ts";
+import { hasProcessTable, listProcesses, readProcFile } from "../../lib/process/process-table.ts";
 
 /** Matches the `pid` directive at the start of a line, and captures its path. */
 const pidDirectivePattern = /^[ \t]*pid[ \t]+["']?([^"';\n]+)/m;
@@ -22,11 +22,11 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 	const files = [...new Set(destinations.flatMap((path) => findMainFile(path) ?? []))];
 	/** The ID of the last master process, by file. */
 	const masters = new Map<string, number>();
-	/** The pid file that each file named when the commands last ran. */
+	/** The file that each known pid file belongs to. */
 	const pidFiles = new Map<string, string>();
 
 	function findMasters(): void {
-		for (const [file, pidFile] of pidFiles) {
+		for (const [pidFile, file] of pidFiles) {
 			if (isMaster(masters.get(file))) continue;
 			const pid = Number(readIfVisible(pidFile));
 			if (isMaster(pid)) masters.set(file, pid);
@@ -35,8 +35,15 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 
 	return {
 		look() {
-			for (const file of files) if (!isMaster(masters.get(file))) pidFiles.set(file, findPidFile(file));
+			const findUnseen = () => files.filter((file) => !isMaster(masters.get(file)));
+			for (const file of findUnseen()) pidFiles.set(findPidFile(file), file);
 			findMasters();
+
+			for (const file of findUnseen())
+				for (const { pid, directory } of findMastersByPrefix(file)) {
+					masters.set(file, pid);
+					pidFiles.set(resolve(directory, "nginx.pid"), file);
+				}
 		},
 		problem() {
 			findMasters();
@@ -60,10 +67,28 @@ function findPidFile(file: string): string {
 	return resolve(dirname(file), pidDirectivePattern.exec(readIfVisible(file))?.[1] ?? "nginx.pid");
 }
 
-/** Returns an empty text if a file cannot be read, because the status must not fail for that. */
+/** Finds an nginx that was started with `-p DIRECTORY`, where `nginx.conf` leads to the file, as in our unit. */
+function findMastersByPrefix(file: string): readonly { readonly pid: number; readonly directory: string }[] {
+	const target = ifVisible(() => realpathSync(file));
+	const processes = hasProcessTable() && target !== "" ? listProcesses().filter(({ name }) => name === "nginx") : [];
+
+	// A new worker has its master's title for a moment.
+	const oldest = processes.filter(({ parent }) => !isMaster(parent));
+	return oldest.flatMap(({ pid }) => {
+		const directory = /^nginx: master process .* -p (\/.*?\/) -/.exec(readProcFile(pid, "cmdline"))?.[1];
+		const isLinked = directory !== undefined && ifVisible(() => realpathSync(`${directory}nginx.conf`)) === target;
+		return isLinked ? { pid, directory } : [];
+	});
+}
+
 function readIfVisible(path: string): string {
+	return ifVisible(() => readFileSync(path, "utf8"));
+}
+
+/** Returns an empty text if a file cannot be reached, because the status must not fail for that. */
+function ifVisible(read: () => string): string {
 	try {
-		return readFileSync(path, "utf8");
+		return read();
 	} catch (error) {
 		if (errorCode(error) === undefined) throw error;
 		return "";

@@ -218,3 +218,15 @@ test("disco-template announces a program that fails at once, and a token file th
 	await render("locked", "text", "-consul-token-file", path("missing.token")).exited;
 	await expect.poll(listExited, { timeout: 30_000 }).toContainEqual(expect.stringContaining("TOKEN_FILE_UNREADABLE"));
 });
+
+test.each(["disco-template", "disco-env"])("a systemd unit of %s announces a wrong flag once", async (name) => {
+	const run = () =>
+		outcome("sh", ["-c", 'SYSTEMD_EXEC_PID=$$ exec "$@"', "sh", process.execPath, `dist/${name}.js`, "-prefx", "a"], {
+			env: { CONSUL_HTTP_ADDR: agent.address },
+		});
+	const listRefused = async () =>
+		(await agent.client.consumers.tools()).filter((each) => each.Name === name && each.ID === "0");
+
+	for (let attempt = 0; attempt < 2; attempt++) await run();
+	await expect.poll(listRefused, { timeout: 30_000 }).toMatchObject([notReady("it has exited")]);
+});

@@ -1,11 +1,12 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { signalProcess } from "../../lib/process/group.ts";
+import { createNginxWatch } from "../../template/report/nginx-watch.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory } from "../support/busybox.ts";
@@ -209,6 +210,25 @@ test("the script reloads with BusyBox, and with a pid file that the template nam
 
 	expect([await site.ask(), await site.ask(), await site.ask()]).toEqual(["b", "b", "b"]);
 	expect(site.read("own name.pid")).toBe(master);
+});
+
+test("an nginx whose directory only links to the rendered file is missed when it stops", async () => {
+	const site = prepare();
+	await render(site);
+	const rendered = site.path("rendered/nginx.conf");
+	mkdirSync(site.path("rendered"));
+	renameSync(site.path("nginx.conf"), rendered);
+	symlinkSync(rendered, site.path("nginx.conf"));
+	expect(await reload(site)).toMatchObject({ exitCode: 0 });
+
+	const watch = createNginxWatch([rendered]);
+	watch.look();
+	expect(watch.problem()).toBeUndefined();
+
+	signalProcess(Number(site.read("nginx.pid")), "SIGTERM");
+	expect(await eventually("the warning", watch.problem)).toContain(rendered);
+	expect(await reload(site)).toMatchObject({ exitCode: 0 });
+	expect(watch.problem()).toBeUndefined();
 });
 
 test("the script finds its nginx after its own files were deleted", async () => {

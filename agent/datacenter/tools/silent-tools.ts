@@ -42,12 +42,13 @@ export function toUnknownTool(
 }
 
 /** Returns what is still known about a tool that has stopped reporting. */
-export function toSilentTool({ Name, ID, Host, Version, StartedAt, Node, Address, Files }: Tool, role: Role): Tool {
+export function toSilentTool(tool: Tool, role: Role, cause = "it has died or hangs"): Tool {
+	const { Name, ID, Host, Version, StartedAt, Node, Address, Files } = tool;
 	const silent = { Name, ID, Host, Version, StartedAt, Node, Address, Ready: false };
 
 	if (role === "template") {
 		const file = Files.find(({ Destination }) => Destination !== "")?.Destination ?? `the ${Files[0]?.Name}`;
-		const Summary = `it has died or hangs, so ${file} is no longer updated; start it again`;
+		const Summary = `${cause}, so ${file} is no longer updated; start it again`;
 		// The status reports a tool that is not ready and has no `Problems` as a warning.
 		return { ...silent, Summary, Files: Files.map((each) => ({ ...each, State: "stale", Diff: "" })) };
 	}
