@@ -13,7 +13,7 @@ export interface ToolChange {
 	readonly Target: string;
 	/**
 	 * The tool handled the changes whose log index is greater than `Since` and at most `Index`. Both are 0 if the tool
-	 * itself registered the instance.
+	 * itself registered the instance. They are equal if a file has stayed the same with the data of `Index`.
 	 */
 	readonly Since: number;
 	readonly Index: number;

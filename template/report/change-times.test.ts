@@ -63,6 +63,7 @@ it("measures changes of services after the first rendering", async () => {
 
 	expect(times.log.changes.map(({ Since, Index }) => [Since, Index])).toEqual([
 		[10, 12],
+		[14, 14],
 		[14, 16],
 	]);
 });

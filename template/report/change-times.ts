@@ -96,8 +96,12 @@ export class ChangeTimes {
 					if (since === response.index) continue;
 					written.set(id, response.index);
 
-					if (result.changed && since !== undefined && response.index > since)
-						commandRecorders.push(...this.#recordRender(id, target, { since, ...response }));
+					if (since === undefined || response.index < since) continue;
+
+					// An empty range matches no trace, but tells `disco deploy` that the file has nothing to load.
+					const range = { since: result.changed ? since : response.index, ...response };
+					const recorders = this.#recordRender(id, target, range);
+					if (result.changed) commandRecorders.push(...recorders);
 				}
 
 				return result;
