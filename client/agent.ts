@@ -9,6 +9,7 @@ import type {
 	DnsQuestionType,
 	NotifyResult,
 } from "../protocol/api/index.ts";
+import type { Standby } from "../protocol/catalog/deployments.ts";
 import type { AgentMetrics } from "./agent-metrics.ts";
 import { statusError } from "./errors.ts";
 import { streamLines } from "./http/lines.ts";
@@ -151,6 +152,8 @@ export interface AgentClient {
 	 * then becomes critical.
 	 */
 	drain(id: string, options?: CallOptions & { readonly forMs?: number }): Promise<void>;
+	/** disco only: starts, renews or ends a standby, in which new containers are registered in maintenance. */
+	setStandby(standby: Standby, enable: boolean, options?: CallOptions): Promise<void>;
 	/**
 	 * disco only: sends a gossip message to all members and reports which of them reply within `forMs`. The default
 	 * depends on the size of the pool: 3.2 s for up to nine members. With `wan`, the message goes to the servers of all
@@ -266,6 +269,8 @@ export function createAgentClient(requester: Requester): AgentClient {
 			put(v1("agent", "service", "drain", id), options, {
 				query: { for: options?.forMs === undefined ? undefined : `${options.forMs}ms` },
 			}),
+		setStandby: ({ Service, Name: containers, Except: except }, enable, options) =>
+			put(v1("disco", "standby", Service), options, { query: { enable: String(enable), containers, except } }),
 		reachability: (options = {}) =>
 			get(
 				v1("agent", "reachability"),

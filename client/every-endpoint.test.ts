@@ -37,6 +37,10 @@ const cases: readonly Case[] = [
 	['PUT /v1/disco/log-level {"Level":"debug"}', (c) => c.agent.setLogLevels({ Level: "debug" }), {}],
 	['PUT /v1/agent/token/default {"Token":"t"}', (c) => c.agent.setToken("default", "t")],
 	["PUT /v1/agent/service/drain/w%2F1?for=5000ms", (c) => c.agent.drain("w/1", { forMs: 5000 })],
+	[
+		"PUT /v1/disco/standby/api?enable=true&containers=shop-web&except=shop-web-1",
+		(c) => c.agent.setStandby({ Service: "api", Name: "shop-web", Except: ["shop-web-1"] }, true),
+	],
 	["GET /v1/agent/health/service/name/w", (c) => c.agent.serviceHealth("w"), [], 503],
 	["GET /v1/agent/health/service/id/w", (c) => c.agent.instanceHealth("w"), {}, 429],
 	["PUT /v1/agent/join/1.2.3.4?wan=1", (c) => c.agent.join("1.2.3.4", { wan: true })],

@@ -12,6 +12,7 @@ import { createRegistrationTable, type RegistrationTable } from "./registration-
 import { createRegistrations, hasRequestedDrain, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
 import type { PreviousRun } from "./resume-checks.ts";
+import { withStandby } from "./standby.ts";
 import { type ContainerRule, createUnconfirmedCheck, isStoredOnDisk, needsConfirmation } from "./unconfirmed.ts";
 
 type HealthSettings = "openRunner" | "outputSizeBytesMax" | "discardOutput" | "deregisterAfterMsMin";
@@ -134,6 +135,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 
 	return {
 		...registrations,
+		...withStandby({ ...registrations, updateTtlCheck: health.reportTtl }, table, clock),
 		nodeName: identity.node,
 		services: () => table.services,
 		checks: () => table.checks,

@@ -264,6 +264,48 @@ describe("local agent", () => {
 		});
 	});
 
+	describe("a standby", () => {
+		const standby = { Service: "api", Name: "shop-web", Except: ["shop-web-1"] };
+
+		/** Registers a container, and returns whether the catalog has it in maintenance. */
+		async function waits(agent: RunningLocalAgent, name: string, serviceName = "api"): Promise<boolean> {
+			const content = service(name, { service: serviceName, meta: { disco_container: `m1:${name}` } });
+			await register(agent, content, [], { ...api, container: name });
+			return (await describeCatalog(endpoints))[name]?.includes(`_service_maintenance:${name}=critical`) === true;
+		}
+
+		it("covers only the new containers of one service of one project", async () => {
+			const agent = await start();
+			await waits(agent, "shop-web-2");
+			await agent.setStandby(standby, true);
+
+			for (const name of ["shop-web-3", "shop_web_4", "shop-web"]) expect(await waits(agent, name), name).toBe(true);
+			for (const name of ["shop-web-1", "shop-web-2", "blog-web-3", "shop-web-admin-1"])
+				expect(await waits(agent, name), name).toBe(false);
+			expect(await waits(agent, "shop-web-5", "metrics")).toBe(false);
+		});
+
+		it("ends on request, and when it is not renewed", async () => {
+			const agent = await start();
+			for (const enable of [true, false]) await agent.setStandby(standby, enable);
+			expect(await waits(agent, "shop-web-2")).toBe(false);
+
+			await agent.setStandby(standby, true);
+			clock.advance(15_001);
+			expect(await waits(agent, "shop-web-3")).toBe(false);
+		});
+
+		it("renews the maintenance of its instances", async () => {
+			const agent = await start();
+			await agent.setStandby(standby, true);
+			await waits(agent, "shop-web-2");
+
+			clock.advance(10_000);
+			await agent.setStandby(standby, true);
+			expect(agent.ttlExpiries().get("_service_maintenance:shop-web-2")).toBe(clock.nowMs() + 15_000);
+		});
+	});
+
 	it("acknowledges a registration when the catalog has it and the node", async () => {
 		const agent = await start();
 		await register(agent, service("api-1"), [plan()], api);

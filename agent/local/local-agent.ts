@@ -1,4 +1,5 @@
 import type { CheckStatus } from "../../protocol/api/index.ts";
+import type { Standby } from "../../protocol/catalog/deployments.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import type { CheckPlan, Source } from "../registration/index.ts";
 
@@ -73,6 +74,8 @@ export interface LocalAgent {
 	updateTtlCheck(id: string, status: CheckStatus, output: string): Promise<void>;
 	/** Enables or disables maintenance mode for a service. Fails with `SERVICE_UNKNOWN`. */
 	serviceMaintenance(id: string, enable: boolean, reason: string, token: string): Promise<void>;
+	/** Starts, renews or ends a standby. Its end leaves the instances in maintenance. Fails with `STANDBY_TOO_MANY`. */
+	setStandby(standby: Standby, enable: boolean): Promise<void>;
 	/** Changes the weight of a service. Fails with `SERVICE_UNKNOWN`, or `SERVICE_IN_FILE`. */
 	setWeight(id: string, weight: number): Promise<void>;
 	nodeMaintenance(enable: boolean, reason: string, token: string): Promise<void>;

@@ -65,6 +65,19 @@ export interface Switch {
 	readonly Serving: readonly string[];
 }
 
+/** Makes an agent register the new containers of a service in maintenance, so that no template uses them yet. */
+export interface Standby {
+	/** The service's name in the catalog. */
+	readonly Service: string;
+	/** A container's name, which also matches the numbered containers `NAME-1`, `NAME-2` and so on. */
+	readonly Name: string;
+	/** The names of the containers that keep serving, even if they restart. */
+	readonly Except: readonly string[];
+}
+
+/** A standby, and the maintenance of its instances, expire after this time unless the standby is renewed. */
+export const standbyMs = 15_000;
+
 export interface DeploymentResult {
 	readonly Outcome: "deployed" | "rolled-back" | "failed";
 	readonly Time: string;

@@ -29,6 +29,7 @@ const statusByCode: Readonly<Record<string, number>> = {
 	MEMBERSHIP_OFF: 404,
 	JOIN_REFUSED: 409,
 	SERVICE_IN_FILE: 409,
+	STANDBY_TOO_MANY: 429,
 	STAGE_NONE: 404,
 	STAGE_REFUSED: 409,
 	SECURE_REFUSED: 409,

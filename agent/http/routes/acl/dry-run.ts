@@ -249,6 +249,7 @@ function readOnlyView(local: LocalAgent): LocalAgent {
 		deregisterCheck: rejectWrite,
 		updateTtlCheck: rejectWrite,
 		serviceMaintenance: rejectWrite,
+		setStandby: rejectWrite,
 		setWeight: rejectWrite,
 		nodeMaintenance: rejectWrite,
 	};

@@ -70,6 +70,7 @@ const needs: readonly (readonly [request: string, permission: string, name: stri
 	['PUT /v1/agent/service/register {"Name":"web"}', "service:write", "web"],
 	["PUT /v1/agent/service/maintenance/web1?enable=true", "service:write", "web"],
 	["PUT /v1/agent/service/drain/web1", "service:write", "web"],
+	["PUT /v1/disco/standby/web?containers=shop-web&enable=true", "service:write", "web"],
 	["PUT /v1/agent/service/deregister/web1", "service:write", "web"],
 	["PUT /v1/agent/maintenance?enable=true", "node:write", "n1"],
 	["PUT /v1/agent/reload", "agent:write", "n1"],

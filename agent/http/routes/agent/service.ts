@@ -67,6 +67,17 @@ export const agentServiceRoutes: readonly Route[] = [
 		methods: { PUT: { permission: "filtered", handle: drain } },
 	},
 	{
+		path: "/v1/disco/standby/",
+		about: {
+			PUT: {
+				summary: "For 15 seconds, register the new containers of a service in maintenance, as disco deploy needs",
+				item: "service",
+				query: ["enable", "containers", "except"],
+			},
+		},
+		methods: { PUT: { permission: "filtered", handle: setStandby } },
+	},
+	{
 		path: "/v1/agent/service/",
 		about: { GET: { summary: "Read one of the agent's services", item: "service_id", query: ["hash", "wait"] } },
 		methods: {
@@ -84,6 +95,16 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 	const registration = parseServiceRegistration(jsonBody(request), registrationRules(request, context.config));
 	authorizeRegistration(request, context, registration);
 	await registerOne(request, context, registration);
+	return empty();
+}
+
+async function setStandby(request: ApiRequest, { local }: Context): Promise<Reply> {
+	const { item: Service, query } = request;
+	const Name = query.first("containers") ?? "";
+	if (Service === "" || Name === "") throw badRequest("Missing service name or ?containers");
+
+	authorize(request, { resource: "service", access: "write" }, Service);
+	await local.setStandby({ Service, Name, Except: query.all("except") }, parseEnableParam(request));
 	return empty();
 }
 
