@@ -18,3 +18,6 @@ export { primaryName, toPrimary } from "./routes/primary.ts";
 export { afterRemoval, withStandbys } from "./routes/succession.ts";
 export { routeMapKey as routeKey } from "./routes/table.ts";
 export { ownerKey, readOwners } from "./sources/owner-records.ts";
+export { Prober } from "./traffic/probes/prober.ts";
+export type { ProbeRequest } from "./traffic/probes/request.ts";
+export { sendProbe } from "./traffic/probes/send.ts";

@@ -26,3 +26,10 @@ export class Halt extends DiscoError {
 		super("DEPLOY_HALTED", message);
 	}
 }
+
+/** Thrown when a file of disco-template has not followed the deployment. */
+export class FileBehind extends DiscoError {
+	constructor(message: string) {
+		super("DEPLOY_FAILED", message);
+	}
+}

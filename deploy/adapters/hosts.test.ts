@@ -10,7 +10,7 @@ import { connectHosts } from "./hosts.ts";
 /** Stands in for `docker system dial-stdio` with an engine that has no containers. */
 const docker = "#!/bin/sh\nread -r _\nprintf 'HTTP/1.1 200 OK\\r\\nContent-Length: 2\\r\\n\\r\\n[]'\ncat >/dev/null\n";
 
-function connect(abilities: object, hostCount = 1) {
+function connect(abilities: object, hostCount = 1, warnings: string[] = []) {
 	const directory = mkdtempSync(join(tmpdir(), "disco-hosts-"));
 	writeFileSync(join(directory, "docker"), docker, { mode: 0o755 });
 
@@ -22,7 +22,8 @@ function connect(abilities: object, hostCount = 1) {
 
 	const identity = { node: "m1", id: "1", clusterIds: ["1"], nodes: ["m1"], ...abilities };
 	const separateAgent = { identify: async () => identity, close() {} } as unknown as DeployAgent;
-	const context = { clock: nodeClock, signal: new AbortController().signal } as Context;
+	const output = { warn: (text: string) => warnings.push(text) };
+	const context = { clock: nodeClock, signal: new AbortController().signal, output } as unknown as Context;
 	const env = { PATH: `${directory}:${process.env["PATH"]}` };
 	return connectHosts(
 		Array.from({ length: hostCount }, () => `unix://${directory}/docker.sock`),
@@ -43,6 +44,13 @@ const withShell = it.skipIf(process.platform === "win32");
 withShell("accepts a host of 0.9.0, and refuses one of 0.8.0", async () => {
 	expect(await connect({ hasStatus: true, hasCoverage: true })).toMatchObject([{ node: "m1" }]);
 	await expect(connect({ hasStatus: true })).rejects.toThrow("older than 0.9.0");
+});
+
+withShell("warns that a host of 0.10.0 cannot follow the files", async () => {
+	const warnings: string[] = [];
+	await connect({ hasCoverage: true, seesFiles: true }, 1, warnings);
+	await connect({ hasCoverage: true }, 1, warnings);
+	expect(warnings).toEqual([expect.stringContaining("does not wait for the files")]);
 });
 
 withShell("refuses a host of another cluster, and the same host twice", async () => {

@@ -1,6 +1,6 @@
 import { type Client, isClientError, isHttpStatus } from "../../client/index.ts";
 import { serviceMaintenancePrefix } from "../../protocol/api/index.ts";
-import { replacementReason } from "../../protocol/catalog/deployments.ts";
+import { replacementReason, type Standby } from "../../protocol/catalog/deployments.ts";
 
 /**
  * The reason for an instance's maintenance, which determines when it ends:
@@ -22,6 +22,7 @@ const renewMs = 3_000;
 export class Maintenance {
 	readonly #agent: Client["agent"];
 	readonly #modes = new Map<string, MaintenanceMode>();
+	readonly #standbys = new Map<string, Standby>();
 	#renewal: NodeJS.Timeout | undefined;
 
 	constructor(client: Client) {
@@ -50,12 +51,24 @@ export class Maintenance {
 		}
 	}
 
+	/** Starts or ends a standby, in which the agent itself puts new instances into maintenance. */
+	async setStandby(standby: Standby, enable: boolean): Promise<void> {
+		this.#renewal ??= setInterval(() => this.#renew(), renewMs);
+
+		const key = JSON.stringify(standby);
+		if (enable) this.#standbys.set(key, standby);
+		else this.#standbys.delete(key);
+		await this.#agent.setStandby(standby, enable);
+	}
+
 	/** Ends all `hold` maintenance, and lets the other modes expire. */
 	async close(): Promise<void> {
 		clearInterval(this.#renewal);
 
 		const held = [...this.#modes.keys()].filter((id) => this.#modes.get(id) === "hold");
 		if (held.length > 0) await this.set(held, "off");
+		for (const standby of this.#standbys.values()) await this.#agent.setStandby(standby, false);
+		this.#standbys.clear();
 	}
 
 	async #start(id: string, TTL: string): Promise<void> {
@@ -80,9 +93,14 @@ export class Maintenance {
 	}
 
 	#renew(): void {
-		for (const id of this.#modes.keys()) {
+		const renewals = [
+			...[...this.#modes.keys()].map((id) => this.#agent.failCheck(maintenanceCheckId(id))),
+			...[...this.#standbys.values()].map((standby) => this.#agent.setStandby(standby, true)),
+		];
+
+		for (const renewal of renewals) {
 			// Ignore failed requests: the renewal is retried at the next interval, and a removed container needs none.
-			void this.#agent.failCheck(maintenanceCheckId(id)).catch((error: unknown) => {
+			void renewal.catch((error: unknown) => {
 				if (!isClientError(error)) throw error;
 			});
 		}

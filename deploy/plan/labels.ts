@@ -8,6 +8,7 @@ export const routeLabelPattern = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
 const foreignRouteLabelPattern = /^(?:VIRTUAL_HOST|caddy(?:_\d+)?)$/;
 const traefikRuleLabelPattern = /^traefik\.\w+\.routers\..+\.rule$/i;
 const traefikHttpRuleLabelPattern = /^traefik\.http\.routers\..+\.rule$/i;
+const nameLabelPattern = /^SERVICE_\d+_NAME$/i;
 const tagsLabelPattern = /^SERVICE_(?:\d+_)?TAGS$/i;
 
 /**
@@ -26,6 +27,11 @@ export function listNewVersionLabels({ service: { definition }, image }: Version
 
 export function declaresRoute(versions: Versions): boolean {
 	return listNewVersionLabels(versions).some(([name]) => routeLabelPattern.test(name));
+}
+
+/** Returns whether a label gives one of the container's ports a name in the catalog. */
+export function hasServiceName({ Config }: Container): boolean {
+	return Object.keys({ ...parseContainerEnv(Config), ...Config.Labels }).some((name) => nameLabelPattern.test(name));
 }
 
 /** Returns whether a route's address or Fabio tag is for HTTP, as opposed to TCP or TLS. */

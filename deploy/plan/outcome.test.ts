@@ -18,6 +18,8 @@ const endings = Object.entries(choices).reduce<object[]>(
 		{
 			undone: { written: [], unknown: [] },
 			duration: "3 s",
+			hasRoutes: true,
+			notes: [],
 			restored: "the previous version is serving",
 			wasDownBefore: false,
 			selectionFlags: "-H m1",
@@ -42,6 +44,11 @@ it("every last line says whether the routes work, and every failure says what to
 		if (outcome === "failed") expect(text).toMatch(/: disco (?:deploy|rollback) -H m1|Fix the cause/);
 		else expect(ending.outages).toEqual([]);
 	}
+});
+
+it("the last line of a project without routes says nothing about routes", () => {
+	for (const ending of endings.filter(({ outages }) => outages !== down))
+		expect(decideOutcome({ ...ending, hasRoutes: false }).text).not.toMatch(/route|is down/i);
 });
 
 it("no last line leads a database back to its older image", () => {

@@ -18,14 +18,14 @@ const enabledValuePattern = /^(?:true|1|on|yes)$/i;
  */
 export function overlapObstacle(
 	versions: Versions,
-	hasRoute: boolean,
+	isServed: boolean,
 	peers: readonly Container[],
 ): string | undefined {
 	const { service } = versions;
-	const other = findObstacle(versions, hasRoute, peers);
+	const other = findObstacle(versions, isServed, peers);
 	if (!service.definition.ports?.some(({ published = "" }) => isFixedPort(published))) return other;
 
-	const advice = hasRoute && other === undefined ? ", which a service with a route does not need" : "";
+	const advice = isServed && other === undefined ? ", which a service with a route or a name does not need" : "";
 	return `it publishes a fixed port${advice}`;
 }
 
@@ -43,7 +43,7 @@ export function sharedNetworkObstacle(
 	return user && `${user} uses its network`;
 }
 
-function findObstacle(versions: Versions, hasRoute: boolean, peers: readonly Container[]): string | undefined {
+function findObstacle(versions: Versions, isServed: boolean, peers: readonly Container[]): string | undefined {
 	const { order } = versions.service;
 	const conflict = findConflict(versions);
 	if (conflict !== undefined || order === "start-first") return conflict;
@@ -53,9 +53,8 @@ function findObstacle(versions: Versions, hasRoute: boolean, peers: readonly Con
 	const path = writablePaths(versions).find((each) => !hasConcurrentWriters(each, versions, peers));
 	if (path !== undefined) return `it can write to ${path} ${advice}`;
 
-	// Only the balancer can keep a new container in standby. A service without a route, such as a worker, would be active
-	// twice.
-	return hasRoute ? undefined : `it has no route ${advice}`;
+	// Only a route or the catalog can keep a new container in standby. A worker would be active twice.
+	return isServed ? undefined : `it has no route, and no template uses it ${advice}`;
 }
 
 /**

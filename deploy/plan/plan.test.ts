@@ -36,6 +36,7 @@ const emptyHost = {
 	outdated: new Set(["web-1"]),
 	images: new Map([["stateful", { Id: "sha256:2", Config: { Volumes: { "/data/": {} } } }]]),
 	instances: [],
+	called: [],
 	pending: {},
 	converting: new Set<string>(),
 	orphans: [],

@@ -28,12 +28,26 @@ export const listensCommand = ["grep", "-qsE", ` 0+:${portPattern} 0+:0000 0A `,
 export const notListeningCodes: readonly unknown[] = [1, 2];
 
 /** Returns whether a running container listens on a TCP port, or undefined if that cannot be checked. */
-export async function isListening(
+export function isListening(engine: Engine, container: Container, context: Context): Promise<boolean | undefined> {
+	return findSocket(engine, container, listensCommand, context);
+}
+
+/** Returns whether a container has an established connection on one of its ports, or undefined if that is unknown. */
+export async function hasConnections(
 	engine: Engine,
 	container: Container,
+	ports: readonly number[],
 	context: Context,
 ): Promise<boolean | undefined> {
-	const command = new RepeatedCommand(engine, container, listensCommand, context.clock);
+	if (ports.length === 0) return undefined;
+
+	const hexPorts = ports.map((port) => port.toString(16).toUpperCase().padStart(4, "0"));
+	const pattern = `:(${hexPorts.join("|")}) [0-9A-F]+:[0-9A-F]+ 01 `;
+	return findSocket(engine, container, ["grep", "-qsE", pattern, "/proc/net/tcp", "/proc/net/tcp6"], context);
+}
+
+async function findSocket(engine: Engine, container: Container, words: readonly string[], context: Context) {
+	const command = new RepeatedCommand(engine, container, words, context.clock);
 	for await (const elapsedMs of pollTicks(context)) {
 		if (await command.hasSucceeded()) return true;
 		if (command.exitCode !== undefined || elapsedMs > listenCheckMsMax) break;

@@ -9,7 +9,7 @@ import { awaitBalancers } from "./balancers.ts";
 import type { NamedHost, Target } from "./target.ts";
 
 /**
- * How long to drain an instance without a route. Its users, such as templates and DNS clients, cannot confirm that they
+ * How long to drain an instance without a route or a file. Its users, such as DNS clients, cannot confirm that they
  * have dropped it.
  */
 const unroutedDrainMs = 2_000;
@@ -19,7 +19,7 @@ const hookMsMin = 60_000;
 const holdDrainMs = 5_000;
 const killSignal = 9;
 
-interface DrainOptions {
+export interface DrainOptions {
 	/** How long to wait for open requests, counted from `startMs`. */
 	readonly deadlineMs: number;
 	/** When the maintenance began (default: now). */

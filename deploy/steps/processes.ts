@@ -11,9 +11,12 @@ import type { Container } from "../plan/container.ts";
  * Other programs are restarted only if a probe fails.
  */
 const cachingProxyPattern = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
+/** A proxy that disco-template runs gets its addresses from that tool. */
+const templatePattern = /\bdisco-template\b/;
 
 export async function cachesAddresses(host: Host, container: Container): Promise<boolean> {
-	return (await readProcesses(host, container)).some((line) => cachingProxyPattern.test(line));
+	const lines = await readProcesses(host, container);
+	return lines.some((line) => cachingProxyPattern.test(line)) && !lines.some((line) => templatePattern.test(line));
 }
 
 /** Returns an empty list if the container has just stopped, or if Docker cannot list its processes. */

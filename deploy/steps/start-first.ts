@@ -1,6 +1,8 @@
 import { deployError } from "../errors.ts";
 import { type Container, isAmong, isRunning, serviceName } from "../plan/container.ts";
+import { isCalledDirectly } from "../plan/plan.ts";
 import { awaitBalancers } from "./balancers.ts";
+import { awaitDockerHealth } from "./docker-health.ts";
 import { setMaintenance } from "./drain.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
@@ -68,7 +70,22 @@ export class StartFirst extends Rollout {
 			rollout.monitor.switchOn();
 		}
 		await run.journal.save();
+
+		await StartFirst.#switchFiles(
+			rollouts.filter(({ target }) => isCalledDirectly(target)),
+			run,
+		);
 		await watch(rollouts, run);
+	}
+
+	/** No file loses an old container before all files have the new ones. */
+	static async #switchFiles(rollouts: readonly StartFirst[], run: Run): Promise<void> {
+		const hosts = rollouts.map(({ target }) => target.host);
+		await awaitDockerHealth(hosts, run, () => run.checkContainers());
+
+		for (const rollout of rollouts) await rollout.files.admit(rollout.#started, run);
+		await run.checkContainers();
+		for (const rollout of rollouts) await rollout.files.withdraw((await rollout.partition()).obsolete, run);
 	}
 
 	/**
@@ -77,8 +94,15 @@ export class StartFirst extends Rollout {
 	async apply(): Promise<void> {
 		const { target, run, monitor } = this;
 		const { service } = target;
-		this.#isConnectedTo = !target.hasRoute && (await this.dependents.inspectUsage(run)).isListening;
+		this.#isConnectedTo =
+			!target.hasRoute && ((await this.dependents.inspectUsage(run)).isListening || (await this.takesConnections()));
 		await this.removeStopped();
+
+		if (isCalledDirectly(target)) {
+			// An interrupted run may have drained the previous version.
+			await setMaintenance(target, target.previous, "off");
+			await this.files.beginStandby(run, target.previous);
+		}
 
 		while (this.#started.length < service.replicas) {
 			const batchSize = this.#started.length === 0 ? 1 : service.parallelism;
@@ -101,7 +125,9 @@ export class StartFirst extends Rollout {
 	async #scaleTo(count: number): Promise<readonly Container[]> {
 		const { name } = this.target.service;
 		const before = await this.partition();
-		await setMaintenance(this.target, before.current, "off");
+		const untested = before.current.filter((each) => !isAmong(this.target.previous, each));
+		if (isCalledDirectly(this.target)) await setMaintenance(this.target, untested, "drain");
+		else await setMaintenance(this.target, before.current, "off");
 
 		// Compose's scale includes the service's old containers, but not those from before a rename.
 		const obsolete = before.obsolete.filter((container) => serviceName(container) === name);
@@ -113,7 +139,7 @@ export class StartFirst extends Rollout {
 	}
 
 	override get rollbackTurn() {
-		return this.target.dependents.length === 0 ? "last" : "in order";
+		return this.target.dependents.length === 0 && !this.files.hasAdmitted ? "last" : "in order";
 	}
 
 	override switchBack(): void {
@@ -133,12 +159,15 @@ export class StartFirst extends Rollout {
 	async rollBack(run: Run): Promise<string | undefined> {
 		const { target } = this;
 		const { previous, added } = await this.splitByVersion();
+		if (isCalledDirectly(target) && !this.files.hasAdmitted) await setMaintenance(target, added, "drain");
+		await this.files.endStandby();
 
 		// Keep the new containers if the service existed before, but has no working version to return to.
 		const hadRun = (container: Container) =>
 			isRunning(container) || isAmong(target.previous.filter(isRunning), container);
 		if (target.containers.length > 0 && !previous.some(hadRun) && added.length > 0) {
 			run.journal.switches.delete(target.key);
+			if (isCalledDirectly(target)) await setMaintenance(target, added, "off");
 			return "no previous version is running";
 		}
 

@@ -17,6 +17,7 @@ import {
 import { planHost } from "../plan/plan.ts";
 import { findDependents, type Project, type Service } from "../plan/project.ts";
 import { onAllHosts, type Session } from "../session.ts";
+import { findCalledInstances } from "./called-instances.ts";
 import type { Orphans } from "./orphans.ts";
 import type { Plan } from "./sequence.ts";
 import type { Target } from "./target.ts";
@@ -39,12 +40,17 @@ export async function planProject(session: Session, projectOn: (host: Host) => P
 	// serve the new version before the others switch to it.
 	const targets = project.services.flatMap(({ name }) => {
 		const serviceTargets = all.filter(({ service }) => service.name === name);
-		const startsFirstElsewhere = serviceTargets.some(({ action }) => action === "start-first");
-		const isNew = ({ action, obsolete, hasRoute, containers, isResumed }: Target) =>
-			action === "start" && hasRoute && obsolete.length === 0 && (containers.length === 0 || isResumed);
-		return serviceTargets.map(
-			(target): Target => (startsFirstElsewhere && isNew(target) ? { ...target, action: "start-first" } : target),
-		);
+		const elsewhere = serviceTargets.find(({ action }) => action === "start-first");
+		if (elsewhere === undefined) return serviceTargets;
+
+		// A new host is compared with the previous version on the others, but their files need not reach it.
+		const called = elsewhere.called.map((each) => ({ ...each, files: [] }));
+		return serviceTargets.map((target): Target => {
+			const { action, obsolete, hasRoute, containers, isResumed, host } = target;
+			const isNew = action === "start" && obsolete.length === 0 && (containers.length === 0 || isResumed);
+			if (isNew && hasRoute) return { ...target, action: "start-first" };
+			return isNew && called.length > 0 && host.seesFiles ? { ...target, action: "start-first", called } : target;
+		});
 	});
 
 	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };
@@ -77,7 +83,14 @@ async function surveyHost(
 		host.agent.instances(),
 	]);
 
+	const mayBeReplaced = (container: Container) => {
+		const { definition } = project.services.find(({ name }) => name === serviceName(container)) ?? {};
+		const followsOthers = Object.values(definition?.depends_on ?? {}).some(({ restart }) => restart);
+		return outdated.has(container.Name) || isAmong(orphans, container) || (followsOthers && outdated.size > 0);
+	};
+
 	const state = {
+		called: await findCalledInstances(host, containers, instances, mayBeReplaced),
 		node: host.node,
 		containers,
 		outdated,

@@ -1,0 +1,28 @@
+/** Says in the last line what a deployment could not check. */
+import { listFileNames } from "../plan/files.ts";
+import { isCalledDirectly, isReplacement, isTask } from "../plan/plan.ts";
+import { findEarlierProbe } from "./direct-probes.ts";
+import type { Target } from "./target.ts";
+
+/** In a project with routes, the probes of those cover the services that nobody finds through the catalog. */
+export function describeUnchecked(changed: readonly Target[], hasRoutes: boolean): readonly string[] {
+	const targets = changed.filter((target) => !isTask(target) && (!hasRoutes || isCalledDirectly(target)));
+	const say = (isSelected: (target: Target) => boolean, write: (names: string) => string) => {
+		const names = [...new Set(targets.filter(isSelected).map(({ service }) => service.name))];
+		return names.length === 0 ? [] : [write(names.join(", "))];
+	};
+
+	const isProbed = (target: Target) => (findEarlierProbe(target)?.State ?? "fails") !== "fails";
+	const hasFile = ({ service }: Target) =>
+		targets.some((other) => other.service.name === service.name && listFileNames(other.called).length > 0);
+	const lacksFile = (target: Target) => isCalledDirectly(target) && isReplacement(target.action) && !hasFile(target);
+
+	return [
+		...say(isProbed, (names) => `Of ${names}, the front page was checked, but not the requests of visitors.`),
+		...say(
+			(target) => !isProbed(target),
+			(names) => `It was not checked whether ${names} can serve requests.`,
+		),
+		...say(lacksFile, (names) => `No template uses ${names}, so it was not checked whether a proxy has followed.`),
+	];
+}
