@@ -6,7 +6,7 @@ export const deploy = simpleCommand({
 	usage: "[options] [SERVICE...]",
 	about: `Deploy a Compose project with zero downtime, in place of docker compose up -d. It starts and probes the new version,
 switches traffic to that version, watches the requests, and rolls back on failure. The exit code is 0 only if everything is
-deployed and every route of the project works.
+deployed and no route of the project has become worse.
 
 The command needs only access to Docker, and uses the agent in the disco-edge or disco-all container. To use a separate agent, specify -http-addr.`,
 	examples: ["disco deploy", "disco deploy -dry-run", "disco deploy -f production.yaml -H ssh://m2 -H ssh://m3 web"],

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { deployError } from "../errors.ts";
 import type { StatusRoute } from "../plan/route-status.ts";
+import { route } from "./cluster.ts";
 import { pinOutcomes } from "./outcomes.ts";
 import { good, plainShape, runningWorld } from "./running-world.ts";
 import { World } from "./world.ts";
@@ -19,24 +20,53 @@ function addDomain(world: World, version: number): void {
 	world.sendVisitors(5);
 }
 
-test("a missing certificate fails the command without a rollback, also if nothing has changed", async () => {
-	const world = await runningWorld();
-	world.cluster.listRoutes = (own) => [{ ...own, ...uncertified }];
+/** Takes the route's certificate away while this version runs, until it is issued. */
+function loseCertificate(world: World, version: number, issuedMs = Infinity): void {
+	const isMissing = () => world.versions().includes(version) && world.clock.monotonicMs() < issuedMs;
+	world.cluster.listRoutes = (own) => [{ ...own, ...(isMissing() && uncertified) }];
+}
 
-	for (const start of ["Deployed in .*: the new version stays in place\\.", "Nothing has changed, but"]) {
-		const Text = expect.stringMatching(`^${start} http://shop.test is down: it has no certificate`);
-		expect(await world.deploy(good(2))).toMatchObject({ Outcome: "failed", Text });
-		expect(world.versions()).toEqual([2]);
-	}
+test("a certificate that the deployment loses fails the command without a rollback", async () => {
+	const world = await runningWorld();
+	loseCertificate(world, 2);
+
+	const Text = expect.stringMatching(
+		/the new version stays in place\. http:..shop.test is down: it has no certificate/,
+	);
+	expect(await world.deploy(good(2))).toMatchObject({ Outcome: "failed", Text });
+	expect(world.versions()).toEqual([2]);
 
 	await world.deploy(good(2), { isRollback: true });
 	expect(world.versions()).toEqual([1]);
 });
 
+test("a customer's domain without a certificate fails only the deployment that adds it", async () => {
+	const world = await runningWorld();
+	world.cluster.hasCertificate = () => false;
+	const routes = [route, "customer.test"];
+	const Text = expect.stringContaining("customer.test is down: it has no certificate");
+
+	expect(await world.deploy({ ...good(2), routes })).toMatchObject({ Outcome: "failed", Text });
+	expect(await world.deploy({ ...good(2), routes })).toMatchObject({ Outcome: "unchanged", Text });
+	expect(await world.deploy({ ...good(3), routes })).toMatchObject({ Outcome: "deployed", Text });
+	expect(await world.deploy({ ...good(4), routes: [...routes, "next.test"] })).toMatchObject({ Outcome: "failed" });
+});
+
+test.each([
+	{ name: "a worker is deployed", services: ["worker"], hasNginx: false, Outcome: "deployed" },
+	{ name: "its fix fails too", services: ["web"], hasNginx: false, Outcome: "failed" },
+	{ name: "its fix behind nginx fails too", services: ["web"], hasNginx: true, Outcome: "failed" },
+])("the site was down before, and $name", async ({ services, hasNginx, Outcome }) => {
+	const world = await runningWorld({ hasWorker: true, hasNginx });
+	for (const { image } of world.dockers[0]?.running("web") ?? []) Object.assign(image, { behaviour: "500" });
+
+	const Text = expect.stringContaining("shop.test is down");
+	expect(await world.deploy({ number: 2, behaviour: "500" }, { services })).toMatchObject({ Outcome, Text });
+});
+
 test("the command waits for a certificate", async () => {
 	const world = await runningWorld();
-	const issuedMs = world.clock.monotonicMs() + 35_000;
-	world.cluster.listRoutes = (own) => [{ ...own, ...(world.clock.monotonicMs() < issuedMs && uncertified) }];
+	loseCertificate(world, 2, world.clock.monotonicMs() + 35_000);
 
 	expect((await world.deploy(good(2)))?.Text).toMatch(/the new version is serving\. No route is down\.$/);
 });
@@ -98,7 +128,7 @@ test.each([
 test("a rollback that is killed while it waits for a certificate keeps its target", async () => {
 	const world = await runningWorld({ hasUploads: true });
 	await world.deploy(good(2));
-	world.cluster.listRoutes = (own) => [{ ...own, ...uncertified }];
+	loseCertificate(world, 1);
 
 	const interruption = { kind: "kill", afterMs: 35_000 } as const;
 	expect(await world.deploy(good(2), { isRollback: true, interruption })).toBeUndefined();

@@ -4,14 +4,10 @@ import { pollTicks } from "../context.ts";
 import { formatSeconds } from "../output.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { listReadings } from "../plan/readings.ts";
-import type { StatusRoute } from "../plan/route-status.ts";
 import { awaitBalancers } from "./balancers.ts";
 import { RouteMembers } from "./members.ts";
 import type { Run } from "./run-context.ts";
-import { readStatus, statusPollMs } from "./status.ts";
-
-/** A route reports only its main problem, so the last two may hide a missing certificate. */
-const uncertifiedCauses: readonly StatusRoute["Cause"][] = ["certificate", "not-loaded", "updating"];
+import { readStatus, statusPollMs, uncertifiedCauses } from "./status.ts";
 
 type Hosts = readonly [Host, ...Host[]];
 
@@ -46,6 +42,14 @@ export async function awaitNewCertificates(
 		await run.checkContainers();
 	}
 	return undefined;
+}
+
+/** Returns whether an address is new, or is known to have had a certificate before the deployment. */
+export function needsCertificate(address: string, { routes, statusBefore }: Run): boolean {
+	if (!listReadings(routes.baseline.report).some(({ route }) => route === address)) return true;
+
+	const before = statusBefore?.routes.find(({ Address }) => Address === address);
+	return before !== undefined && before.downReason === undefined && !uncertifiedCauses.includes(before.Cause);
 }
 
 /** Returns the working addresses that the deployment drops, and the HTTPS addresses that it adds. */

@@ -4,7 +4,8 @@ import type { Host } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isAmong, serviceName } from "../plan/container.ts";
-import type { Outage } from "../plan/outcome.ts";
+import { findNetworkOwner } from "../plan/network-users.ts";
+import type { Judgement, Outage } from "../plan/outcome.ts";
 import { worseMsMax } from "../plan/probes.ts";
 import { countsBetween, listReadings, type Reading, routeCounters } from "../plan/readings.ts";
 import { awaitBalancers, balancerMsMax, readBalancers } from "./balancers.ts";
@@ -12,6 +13,7 @@ import type { Baseline } from "./baseline.ts";
 import { RouteMembers } from "./members.ts";
 import { type RouteFinding, RouteProbes, type RouteResults } from "./route-probes.ts";
 import { RouteTraffic } from "./route-traffic.ts";
+import type { Target } from "./target.ts";
 
 /** How long a route may fail before a container is restarted to repair it. */
 const repairAfterMs = 1_000;
@@ -210,6 +212,24 @@ export class ProjectRoutes {
 	/** Returns the routes that were already failing before the deployment. */
 	findOutagesBefore(): readonly Outage[] {
 		return [...this.baseline.routes].flatMap(([route, { probe }]) => this.#findOutage(route, probe) ?? []);
+	}
+
+	/** Moves aside the outages that began before the deployment, unless their routes lead to one of these services. */
+	excuseEarlierOutages(judgement: Judgement, targets: readonly Target[]): Judgement {
+		const services = targets.flatMap(({ service, dependents }) => [
+			service.name,
+			findNetworkOwner(service),
+			...dependents,
+		]);
+		const isExcused = ({ route, lacksCertificate }: Outage) => {
+			const before = this.baseline.routes.get(route);
+			if (lacksCertificate || before?.probe?.State !== "fails") return false;
+			return !before.containers.some((each) => services.includes(serviceName(each)) || isAmong(this.#obsolete, each));
+		};
+
+		const { outages } = judgement;
+		if (outages === undefined) return judgement;
+		return { ...judgement, outages: outages.filter((each) => !isExcused(each)), downBefore: outages.filter(isExcused) };
 	}
 
 	/** Forgets the requests of a version that is rolled back. */
