@@ -9,8 +9,9 @@ import { onAllHosts, type Session } from "./session.ts";
 import { fetchImages } from "./steps/images.ts";
 import { type ReleaseChanges, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
-import { cleanUpRecreations, planProject } from "./steps/survey.ts";
+import { cleanUpRecreations } from "./steps/survey.ts";
 import type { Target } from "./steps/target.ts";
+import { planWithoutWithdrawn } from "./steps/withdrawals.ts";
 
 /** Brings the project's containers in line with its Compose file. */
 export async function deployProject(session: Session): Promise<Report> {
@@ -26,7 +27,7 @@ export async function deployProject(session: Session): Promise<Report> {
 		await onAllHosts(hosts, (host) => cleanUpRecreations(project, host, session));
 	}
 
-	const plan = { ...(await planProject(session, () => project)), unreleased: await releases.findUnreleased() };
+	const plan = { ...(await planWithoutWithdrawn(releases, session)), unreleased: await releases.findUnreleased() };
 	const { report, isCommitted } = await executePlan("deploy", plan, session);
 	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
 

@@ -18,6 +18,7 @@ The command needs only access to Docker, and uses the agent in the disco-edge or
 		"no-deps": { kind: "bool", usage: "Skip the services and jobs that the named services depend on" },
 		"force-recreate": { kind: "bool", usage: "Replace containers even if their image and settings are unchanged" },
 		"remove-orphans": { kind: "bool", usage: "Remove the containers of services that are no longer in the file" },
+		"allow-rolled-back": { kind: "bool", usage: "Deploy an image although disco rollback has replaced it" },
 		serve: { kind: "int", usage: "Serve the calls of a deployment on standard input", hidden: true },
 		...runFlags,
 	},
@@ -31,6 +32,7 @@ The command needs only access to Docker, and uses the agent in the disco-edge or
 			pull: values.pull === true,
 			skipsDependencies: values["no-deps"] === true,
 			forcesRecreation: values["force-recreate"] === true,
+			allowsRolledBack: values["allow-rolled-back"] === true,
 			removesOrphans: values["remove-orphans"] === true,
 		};
 		return runTask({ task: "deploy", services, ...choices }, values, io);

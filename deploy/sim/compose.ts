@@ -26,7 +26,8 @@ export class ComposeModel {
 	}
 
 	async withImages(services: readonly Service[]) {
-		return new ComposeModel(this.#docker, { ...this.#project, all: services }, this.#registry, this.#clock);
+		const all = this.#project.all.map((service) => services.find(({ name }) => name === service.name) ?? service);
+		return new ComposeModel(this.#docker, { ...this.#project, all }, this.#registry, this.#clock);
 	}
 
 	async fetchImages(_how: string, names: readonly string[]) {

@@ -74,6 +74,7 @@ function describeCommand(command: Command): string {
 		stopped && `stop ${stopped} and`,
 		isRollback ? "rollback" : `deploy v${version.number}${traits && ` (${traits})`}`,
 		...services,
+		options.allowsRolledBack && "-allow-rolled-back",
 		timeoutMs && `-timeout ${seconds(timeoutMs)}`,
 		interruption?.kind === "ctrl-c" && interruption.afterMs <= durationMs && "with Ctrl-C",
 	];

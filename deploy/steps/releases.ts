@@ -18,6 +18,7 @@ import {
 	releaseRepository,
 	withNewNames,
 } from "../plan/releases.ts";
+import { parseWithdrawals, type Withdrawals, withoutEnded } from "../plan/withdrawals.ts";
 import type { Journal } from "./journal.ts";
 
 /** The changes that a deployment has made. Services are identified as `SERVICE@NODE`. */
@@ -33,19 +34,21 @@ export interface ReleaseChanges {
 export class Releases {
 	/** The releases, newest first. */
 	list: readonly Release[];
+	withdrawals: Withdrawals;
 	readonly #project: Project;
 	readonly #hosts: readonly [Host, ...Host[]];
 	readonly #journal: Journal;
 
-	private constructor(list: readonly Release[], project: Project, hosts: readonly [Host, ...Host[]], journal: Journal) {
-		this.list = list;
+	private constructor(text: string, project: Project, hosts: readonly [Host, ...Host[]], journal: Journal) {
+		this.list = parseReleases(text);
+		this.withdrawals = parseWithdrawals(text);
 		this.#project = project;
 		this.#hosts = hosts;
 		this.#journal = journal;
 	}
 
 	static async read(project: Project, hosts: readonly [Host, ...Host[]], journal: Journal): Promise<Releases> {
-		return new Releases(parseReleases(await hosts[0].agent.readReleases(project.name)), project, hosts, journal);
+		return new Releases(await hosts[0].agent.readReleases(project.name), project, hosts, journal);
 	}
 
 	/**
@@ -136,14 +139,17 @@ export class Releases {
 				hasNewSettings ? { ...release, HasNewSettings: true } : release,
 				removed,
 			),
+			withoutEnded(this.withdrawals, Images),
 		);
 		for (const host of this.#hosts) await this.#prune(host, context);
 	}
 
-	async write(list: readonly Release[]): Promise<void> {
-		const text = formatReleases(list);
-		if (text !== formatReleases(this.list)) await this.#hosts[0].agent.writeReleases(this.#project.name, text);
+	async write(list: readonly Release[], withdrawals = this.withdrawals): Promise<void> {
+		const text = formatReleases(list, withdrawals);
+		if (text !== formatReleases(this.list, this.withdrawals))
+			await this.#hosts[0].agent.writeReleases(this.#project.name, text);
 		this.list = list;
+		this.withdrawals = withdrawals;
 	}
 
 	/** Removes our tags from the images that neither a container nor a recorded release uses. */

@@ -31,9 +31,13 @@ const refreshingPullPolicyPattern = /^(?:always|daily|weekly|every_)/;
  * Reads the state of all hosts and returns the plan, without changing anything. `projectOn` returns the project for one
  * host, because a rollback may use different images on each.
  */
-export async function planProject(session: Session, projectOn: (host: Host) => Project): Promise<Plan> {
+export async function planProject(
+	session: Session,
+	projectOn: (host: Host) => Project,
+	{ isRollback = false } = {},
+): Promise<Plan> {
 	const { hosts, project } = session;
-	const surveys = await onAllHosts(hosts, (host) => surveyHost(projectOn(host), host, session));
+	const surveys = await onAllHosts(hosts, (host) => surveyHost(projectOn(host), host, session, isRollback));
 	const all = surveys.flatMap(({ targets }) => targets);
 
 	// If a service is updated start-first on some hosts, use start-first also where it is new. Otherwise, that host would
@@ -64,6 +68,7 @@ async function surveyHost(
 	project: Project,
 	host: Host,
 	session: Session,
+	isRollback: boolean,
 ): Promise<{ targets: readonly Target[]; orphans: Orphans | undefined }> {
 	const { output, userOptions, journal } = session;
 	if (project.services.length === 0) return { targets: [], orphans: undefined };
@@ -77,9 +82,8 @@ async function surveyHost(
 
 	const [outdated, orphans, instances] = await Promise.all([
 		findOutdated(project, host, containers, session),
-		// A rollback passes a copy of the project with only some services. It never removes a service, so it has no
-		// orphans.
-		project === session.project ? findOrphans(project, host, containers, session) : [],
+		// A rollback never removes a service.
+		isRollback ? [] : findOrphans(project, host, containers, session),
 		host.agent.instances(),
 	]);
 
