@@ -6,6 +6,7 @@ import type { Report } from "./output.ts";
 import { type Container, serviceName } from "./plan/container.ts";
 import { isReplacement } from "./plan/plan.ts";
 import { onAllHosts, type Session } from "./session.ts";
+import { markGoingBack } from "./steps/copies.ts";
 import { fetchImages } from "./steps/images.ts";
 import { type ReleaseChanges, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
@@ -27,7 +28,8 @@ export async function deployProject(session: Session): Promise<Report> {
 		await onAllHosts(hosts, (host) => cleanUpRecreations(project, host, session));
 	}
 
-	const plan = { ...(await planWithoutWithdrawn(releases, session)), unreleased: await releases.findUnreleased() };
+	const planned = markGoingBack(await planWithoutWithdrawn(releases, session), releases.list);
+	const plan = { ...planned, unreleased: await releases.findUnreleased() };
 	const { report, isCommitted } = await executePlan("deploy", plan, session);
 	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
 

@@ -49,10 +49,11 @@ process.exit(${unwrittenCode});
 `;
 
 /** Returns the description of the container that searches the mounts of `container`. It can only read them. */
-export function describeSearch(container: Container, { image, sinceMs, limitMs }: WriteSearch): object {
+export function describeSearch(container: Container, { image, sinceMs, limitMs }: WriteSearch) {
 	// The mounts get other paths than in the container, because they could hide Node or its libraries.
-	const mounts = listWritableSources(container).map((mount, at) => ({
-		...mount,
+	const mounts = listWritableSources(container).map(({ Type, Source }, at) => ({
+		Type,
+		Source,
 		Target: `/search/${at}`,
 		ReadOnly: true,
 	}));

@@ -16,7 +16,7 @@ const endings = Object.entries(choices).reduce<object[]>(
 	(all, [name, values]) => all.flatMap((ending) => values.map((value) => ({ ...ending, [name]: value }))),
 	[
 		{
-			undone: { written: [], unknown: [] },
+			copies: [],
 			duration: "3 s",
 			hasRoutes: true,
 			notes: [],
@@ -69,12 +69,13 @@ it("the last line shows the ways out for a service that only looks like a databa
 });
 
 it.each([
-	[{ written: ["web"], unknown: [] }, "The newer version has written to the data of web,"],
-	[{ written: ["web"], unknown: ["wiki"] }, "The newer version may have written to the data of web, wiki,"],
-])("the last line names the data that a rollback has not restored: %j", (undone, sentence) => {
+	[{ volumes: ["disco-copy_1"], isKept: false }, /the newer web has written .* in the volume disco-copy_1\./],
+	[{ volumes: [], failure: "it is full", isKept: false }, /were not copied, because it is full\. Your files/],
+	[{ volumes: [], failure: "it is full", isKept: true }, /because it is full\. That version stays/],
+])("the last line says what has become of a newer version's files: %j", (copies, sentence) => {
 	const rolledBack = { ...endings[0], course: "reverted", outages: [], touched: ["web"] } as Ending;
 
-	expect(decideOutcome({ ...rolledBack, undone }).text).toContain(sentence);
+	expect(decideOutcome({ ...rolledBack, copies: [{ ...copies, name: "web" }] }).text).toMatch(sentence);
 	expect(decideOutcome(rolledBack).text).not.toContain("written");
 });
 

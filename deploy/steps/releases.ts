@@ -19,6 +19,7 @@ import {
 	withNewNames,
 } from "../plan/releases.ts";
 import { parseWithdrawals, type Withdrawals, withoutEnded } from "../plan/withdrawals.ts";
+import { pruneCopies } from "./copies.ts";
 import type { Journal } from "./journal.ts";
 
 /** The changes that a deployment has made. Services are identified as `SERVICE@NODE`. */
@@ -141,7 +142,10 @@ export class Releases {
 			),
 			withoutEnded(this.withdrawals, Images),
 		);
-		for (const host of this.#hosts) await this.#prune(host, context);
+		for (const host of this.#hosts) {
+			await this.#prune(host, context);
+			await pruneCopies(host, this.#project.name, this.list, context);
+		}
 	}
 
 	async write(list: readonly Release[], withdrawals = this.withdrawals): Promise<void> {

@@ -96,6 +96,7 @@ export class StartFirst extends Rollout {
 		const { service } = target;
 		this.#isConnectedTo =
 			!target.hasRoute && ((await this.dependents.inspectUsage(run)).isListening || (await this.takesConnections()));
+		await this.requireCopy();
 		await this.removeStopped();
 
 		if (isCalledDirectly(target)) {

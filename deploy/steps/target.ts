@@ -21,6 +21,8 @@ export interface Target extends Update, NamedHost {
 	readonly dependents: readonly string[];
 	/** Set in a dry run if a build or a pull would come first, and might change the plan. */
 	readonly isImageUnknown: boolean;
+	/** Set if an older image gets the data of a newer one: the time from which that one may have written. */
+	readonly newerSinceMs?: number | undefined;
 }
 
 /** Returns the service's current containers, including those from before a rename. */

@@ -42,6 +42,13 @@ export class WriteWatch {
 		this.#firstStartMs = Math.min(this.#firstStartMs, ...started.map(findStartMs));
 	}
 
+	/** Returns a time before the new version's first write. */
+	findFirstRunMs(containers: readonly Container[]): number {
+		return (
+			Math.min(this.#firstStartMs, ...containers.filter((each) => !isUnstarted(each)).map(findStartMs)) - startLagMs
+		);
+	}
+
 	/**
 	 * Searches for anything in the writable mounts that has changed since the containers first ran, or since `sinceMs`.
 	 */
@@ -51,10 +58,9 @@ export class WriteWatch {
 		for (const container of containers.filter((each) => !isUnstarted(each))) {
 			if (disco === undefined) return "unknown";
 
-			const startMs = Math.min(this.#firstStartMs, findStartMs(container)) - startLagMs;
 			const writes = await engine.findWrites(container, {
 				image: disco.Image,
-				sinceMs: Math.max(startMs, sinceMs),
+				sinceMs: Math.max(this.findFirstRunMs([container]), sinceMs),
 				limitMs,
 			});
 			if (writes !== "unwritten") return writes;
