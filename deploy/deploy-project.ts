@@ -1,6 +1,6 @@
 import { DiscoError } from "../lib/errors.ts";
 import { atNode } from "../protocol/catalog/instance-name.ts";
-import type { Host } from "./adapters/hosts.ts";
+import { type Host, projectOnHost } from "./adapters/hosts.ts";
 import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
 import { type Container, serviceName } from "./plan/container.ts";
@@ -9,6 +9,7 @@ import { onAllHosts, type Session } from "./session.ts";
 import { markGoingBack } from "./steps/copies.ts";
 import { fetchImages } from "./steps/images.ts";
 import { type ReleaseChanges, Releases } from "./steps/releases.ts";
+import { rejectMovedData } from "./steps/safety-checks.ts";
 import type { Plan } from "./steps/sequence.ts";
 import { cleanUpRecreations } from "./steps/survey.ts";
 import type { Target } from "./steps/target.ts";
@@ -18,18 +19,19 @@ import { planWithoutWithdrawn } from "./steps/withdrawals.ts";
 export async function deployProject(session: Session): Promise<Report> {
 	const { project, hosts, journal, userOptions } = session;
 	const releases = await Releases.read(project, hosts, journal);
-	releases.warnAboutUnlistedHosts(session);
+	await releases.warnAboutUnlistedHosts(session);
 	const hadRollbackIndex = journal.rollbackIndex !== undefined;
 	journal.rollbackIndex = 0;
 
 	if (!userOptions.isDryRun) {
 		await releases.preserveRunningImages();
-		await onAllHosts(hosts, (host) => fetchImages(project, host, userOptions, session));
+		await onAllHosts(hosts, (host) => fetchImages(projectOnHost(project, host), host, userOptions, session));
 		await onAllHosts(hosts, (host) => cleanUpRecreations(project, host, session));
 	}
 
 	const planned = markGoingBack(await planWithoutWithdrawn(releases, session), releases.list);
 	const plan = { ...planned, unreleased: await releases.findUnreleased() };
+	rejectMovedData(plan, releases.list[0], session);
 	const { report, isCommitted } = await executePlan("deploy", plan, session);
 	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
 

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
+import { isDeepStrictEqual } from "node:util";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import type { CommandIo } from "../lib/terminal/command-io.ts";
@@ -9,9 +10,11 @@ import { DockerCli } from "./adapters/docker-cli.ts";
 import { connectHosts } from "./adapters/hosts.ts";
 import type { Context } from "./context.ts";
 import { deployProject } from "./deploy-project.ts";
+import { deployError } from "./errors.ts";
 import { interpolatedVariables } from "./interpolation.ts";
 import { watchInterruption } from "./interruption.ts";
 import { Output } from "./output.ts";
+import { choosePlaces, type Place } from "./plan/placement.ts";
 import type { Project } from "./plan/project.ts";
 import { listReleases, rollBackProject } from "./roll-back-project.ts";
 import { readSecretFiles } from "./secret-files.ts";
@@ -66,10 +69,11 @@ export async function runDeploy(options: DeployOptions, io: CommandIo): Promise<
 async function openSession(options: DeployOptions, opened: { close(): unknown }[], context: Context): Promise<Session> {
 	const { env } = options;
 	const startMs = context.clock.monotonicMs();
-	let project = await readProject(options, context);
+	const first = await readProject(options, context);
+	let { project } = first;
 
 	context.output.showWaiting("connecting");
-	const hosts = await connectHosts(options.hosts, { ...options, project: project.name, opened, context });
+	const hosts = await connectHosts(first.places, { ...options, project: project.name, opened, context });
 	const user = env["SUDO_USER"] ?? env["USER"] ?? env["USERNAME"] ?? `process ${process.pid}`;
 	const journal = new Journal(hosts[0].agent, project.name, `${user}@${hostname()}`, context);
 
@@ -78,19 +82,39 @@ async function openSession(options: DeployOptions, opened: { close(): unknown }[
 	} else {
 		// Read the project again after waiting for another deployment, because the files may have changed in the meantime.
 		const hasWaited = await journal.lock();
-		if (hasWaited) project = await readProject(options, context);
+		const latest = hasWaited ? await readProject(options, context) : first;
+		if (!isDeepStrictEqual(latest.places, first.places))
+			throw deployError("the machines in the Compose file have changed during the wait; run this command again");
+		project = latest.project;
 	}
 
-	return { ...context, project, hosts, journal, userOptions: options, startMs, existsLocally: existsSync };
+	const hasListedHosts = options.hosts.length === 0 && first.places[0]?.address !== undefined;
+	return {
+		...context,
+		project,
+		hosts,
+		journal,
+		userOptions: { ...options, hasListedHosts },
+		startMs,
+		existsLocally: existsSync,
+	};
 }
 
-/** Reads the Compose project, and registers its variables and secrets with the redactor. */
-async function readProject(options: DeployOptions, { output }: Context): Promise<Project> {
+/** Reads the Compose project and its machines, and registers its variables and secrets with the redactor. */
+async function readProject(
+	options: DeployOptions,
+	{ output }: Context,
+): Promise<{ project: Project; places: readonly Place[] }> {
 	const { env, files, envFiles, hosts, composeOptions, services } = options;
 	// This comes first, because Compose may quote these variables in an error.
 	for (const variables of interpolatedVariables(env, files, envFiles)) output.redactor.add(variables);
 
-	const { project, warnings } = await new Compose(new DockerCli(hosts[0], env), composeOptions).read(services);
+	const compose = new Compose(new DockerCli(hosts[0], env), composeOptions);
+	const readings = [compose.read(services), compose.readPlacement(services)] as const;
+
+	// If both fail, the first has the better message.
+	await Promise.allSettled(readings);
+	const [{ project, warnings }, placement] = [await readings[0], await readings[1]];
 	for (const { definition } of project.all) {
 		const { build, pre_stop = [], post_start = [] } = definition;
 		output.redactor.add(build?.args);
@@ -101,6 +125,15 @@ async function readProject(options: DeployOptions, { output }: Context): Promise
 	output.redactor.allowProjectNames(project);
 	for (const warning of warnings) output.warn(warning);
 
-	if (!options.skipsDependencies || services.length === 0) return project;
-	return { ...project, services: project.services.filter(({ name }) => services.includes(name)) };
+	const skipsOthers = options.skipsDependencies && services.length > 0;
+	const selected = project.services.filter(({ name }) => !skipsOthers || services.includes(name));
+	const names = selected.map(({ name }) => name);
+
+	const places = choosePlaces(placement, names, { flagged: hosts, named: services });
+	if (options.separateAgent !== undefined && places.length > 1)
+		throw deployError("-http-addr belongs to one host, but the Compose file names several; choose one with -H");
+
+	for (const name of names.filter((each) => places.every(({ skipped }) => skipped.includes(each))))
+		output.warn(`skipping ${name}, whose x-disco.hosts has none of the -H options; name it to deploy it there`);
+	return { project: { ...project, services: selected }, places };
 }

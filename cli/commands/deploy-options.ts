@@ -16,7 +16,8 @@ export const projectFlags = {
 	H: {
 		kind: "list",
 		aliases: ["host"],
-		usage: "Docker host, such as ssh://m2; can be repeated (default: the host that the docker command uses)",
+		usage:
+			"Docker host, such as ssh://m2; can be repeated (default: x-disco.hosts, or the host that the docker command uses)",
 		placeholder: "host",
 	},
 	"env-file": {

@@ -2,6 +2,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import { deployError } from "../errors.ts";
 import { readVariables, withParents } from "../interpolation.ts";
 import { type Container, isRunning, serviceName } from "../plan/container.ts";
+import { type Placement, parsePlacement } from "../plan/placement.ts";
 import { type Project, parseProject, type Service } from "../plan/project.ts";
 import { findDefaultFiles } from "./compose-files.ts";
 import type { DockerCli } from "./docker-cli.ts";
@@ -63,6 +64,11 @@ export class Compose {
 		const project = parseProject(stdout, allServices?.stdout);
 		await this.#requireSupportedVersion(project);
 		return { project, warnings: [...warnings] };
+	}
+
+	/** Returns the machines that the files name for the selected services and their dependencies. */
+	async readPlacement(selected: readonly string[]): Promise<Placement> {
+		return parsePlacement((await this.#run(["config", "--", ...selected])).stdout);
 	}
 
 	/** Returns the names of all services, including those of inactive profiles. */

@@ -26,7 +26,7 @@ function connect(abilities: object, hostCount = 1, warnings: string[] = []) {
 	const context = { clock: nodeClock, signal: new AbortController().signal, output } as unknown as Context;
 	const env = { PATH: `${directory}:${process.env["PATH"]}` };
 	return connectHosts(
-		Array.from({ length: hostCount }, () => `unix://${directory}/docker.sock`),
+		Array.from({ length: hostCount }, () => ({ address: `unix://${directory}/docker.sock`, skipped: [] })),
 		{
 			project: "shop",
 			composeOptions: [],

@@ -82,7 +82,9 @@ async function readResult(target: Target): Promise<HostResult> {
 async function findLeftOut(plan: Plan, session: Session): Promise<readonly PlacedContainer[]> {
 	const { project, journal } = session;
 	const [first] = plan.hosts;
-	const unlisted = first.nodes.filter((node) => !plan.hosts.some((host) => host.node === node));
+	const unlisted = first.nodes.filter(
+		(node) => !plan.hosts.some((host) => host.node === node && host.skipped.length === 0),
+	);
 
 	const isSelected = (name: string) => plan.targets.some(({ service }) => service.name === name);
 	const coverage = Object.fromEntries(Object.entries(journal.coverage).filter(([name]) => isSelected(name)));

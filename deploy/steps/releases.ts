@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { atNode } from "../../protocol/catalog/instance-name.ts";
 import type { Engine } from "../adapters/engine.ts";
-import type { Host } from "../adapters/hosts.ts";
+import { type Host, projectOnHost } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
 import { type Container, hasCompleted, isRunning, serviceName } from "../plan/container.ts";
 import type { Project } from "../plan/project.ts";
@@ -19,6 +19,7 @@ import {
 	withNewNames,
 } from "../plan/releases.ts";
 import { parseWithdrawals, type Withdrawals, withoutEnded } from "../plan/withdrawals.ts";
+import type { Session } from "../session.ts";
 import { pruneCopies } from "./copies.ts";
 import type { Journal } from "./journal.ts";
 
@@ -61,7 +62,7 @@ export class Releases {
 
 		for (const host of this.#hosts) {
 			const containers = await host.containers();
-			for (const { name, image } of this.#project.services.filter(({ isJob }) => !isJob)) {
+			for (const { name, image } of projectOnHost(this.#project, host).services.filter(({ isJob }) => !isJob)) {
 				const key = atNode(name, host.node);
 				const serviceContainers = containers.filter((container) => serviceName(container) === name);
 				const serving = serviceContainers.filter(({ Name }) => this.#journal.switches.get(key)?.Serving.includes(Name));
@@ -105,7 +106,8 @@ export class Releases {
 				// have been renamed.
 				const name = serviceName(container);
 				const service = this.#project.all.find((each) => each.name === name);
-				if (service !== undefined && (service.isJob || !this.#project.services.includes(service))) continue;
+				if (service !== undefined && (service.isJob || !projectOnHost(this.#project, host).services.includes(service)))
+					continue;
 
 				const key = atNode(name, host.node);
 				const running = { Name: this.#originalName(container) ?? service?.image ?? name, Id: container.Image };
@@ -191,12 +193,26 @@ export class Releases {
 		);
 	}
 
-	/** Warns about the selected services that the last release also ran on nodes that were not listed with -H. */
-	warnAboutUnlistedHosts({ output }: Context): void {
-		const others = this.#hosts[0].nodes.filter((node) => !this.#hosts.some((host) => host.node === node));
-		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => atNode(name, node)));
-		const names = keys.filter((key) => this.list[0]?.Images[key] !== undefined).join(", ");
-		if (names !== "") output.warn(`not changing ${names}, which ran in the last release, but is not listed with -H`);
+	/** Warns about the selected services that the last release also ran on machines that this command leaves out. */
+	async warnAboutUnlistedHosts({ output, userOptions }: Session): Promise<void> {
+		const [{ nodes, agent }] = this.#hosts;
+		const isCovered = (name: string, node: string) =>
+			this.#hosts.some((host) => host.node === node && !host.skipped.includes(name));
+		const others = this.#project.services
+			.flatMap(({ name }) => nodes.map((node) => ({ name, node })))
+			.filter(({ name, node }) => !isCovered(name, node) && this.list[0]?.Images[atNode(name, node)] !== undefined);
+		if (others.length === 0) return;
+
+		// A machine that does not report may still have the containers.
+		const { reported = {} } = await agent.readLock(this.#project.name, { withContainers: true });
+		const left = others.filter(({ name, node }) => reported[node]?.some(({ Service }) => Service === name) ?? true);
+		if (left.length === 0) return;
+
+		const names = left.map(({ name, node }) => atNode(name, node)).join(", ");
+		const reason = userOptions.hasListedHosts
+			? "has left x-disco.hosts; remove it with: docker -H HOST compose rm -fs SERVICE"
+			: "is not listed with -H";
+		output.warn(`not changing ${names}, which ran in the last release, but ${reason}`);
 	}
 }
 

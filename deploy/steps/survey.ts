@@ -1,5 +1,5 @@
 import { errorMessage } from "../../lib/errors.ts";
-import type { Host } from "../adapters/hosts.ts";
+import { type Host, projectOnHost } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";
 import {
 	type Container,
@@ -37,8 +37,10 @@ export async function planProject(
 	{ isRollback = false } = {},
 ): Promise<Plan> {
 	const { hosts, project } = session;
-	const surveys = await onAllHosts(hosts, (host) => surveyHost(projectOn(host), host, session, isRollback));
-	const all = surveys.flatMap(({ targets }) => targets);
+	const surveys = await onAllHosts(hosts, (host) =>
+		surveyHost(projectOnHost(projectOn(host), host), host, session, isRollback),
+	);
+	const all = withDistantJobs(surveys.flatMap(({ targets }) => targets));
 
 	// If a service is updated start-first on some hosts, use start-first also where it is new. Otherwise, that host would
 	// serve the new version before the others switch to it.
@@ -58,6 +60,16 @@ export async function planProject(
 	});
 
 	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };
+}
+
+/** Makes a job run if a service that depends on it changes on a machine that does not have that job. */
+function withDistantJobs(targets: readonly Target[]): readonly Target[] {
+	const isNeeded = ({ service, dependents }: Target) =>
+		targets.some(
+			({ action, host, service: { name } }) =>
+				action !== "none" && dependents.includes(name) && host.skipped.includes(service.name),
+		);
+	return targets.map((target) => (target.service.isJob && isNeeded(target) ? { ...target, action: "job" } : target));
 }
 
 /**

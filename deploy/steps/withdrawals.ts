@@ -1,6 +1,6 @@
 /** Makes a deployment keep the images that a rollback has restored. */
 import { atNode } from "../../protocol/catalog/instance-name.ts";
-import type { Host } from "../adapters/hosts.ts";
+import { type Host, projectOnHost } from "../adapters/hosts.ts";
 import { deployError } from "../errors.ts";
 import type { Project, Service } from "../plan/project.ts";
 import { withoutEnded } from "../plan/withdrawals.ts";
@@ -20,7 +20,7 @@ export async function planWithoutWithdrawn(releases: Releases, session: Session)
 	const keptNames = new Set<string>();
 	const hosts = await onAllHosts(session.hosts, async (original) => {
 		const kept: Service[] = [];
-		for (const service of project.services) {
+		for (const service of projectOnHost(project, original).services) {
 			const withdrawal = withdrawals[atNode(service.name, original.node)];
 			if (!withdrawal?.Ids.includes((await original.engine.image(service.image))?.Id ?? "")) continue;
 
