@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
 import { hostname } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
@@ -121,6 +121,34 @@ it("a database admits its own project, and another one only when it is named", a
 	await recipe.run("docker compose up -d db");
 	expect(await billing.shows(ofWorker)).toBe("42\n");
 	await recipe.deploy("web");
+});
+
+it("a rotated password works, and the previous one no longer does", async () => {
+	const recipe = new Recipe("rotate-a-password.md", machine, { "postgres:17": postgres() });
+	recipe.write(".env", "ADMIN_PASSWORD=secret\n");
+	recipe.write("login.env", "");
+	recipe.save(recipe.block("yaml", "Set it up"));
+	await recipe.run("docker compose up -d");
+	await recipe.shows("docker compose exec -T db pg_isready -h 127.0.0.1");
+	await recipe.follow("Set it up");
+	await recipe.answers("https://shop.example.com", 200);
+
+	const disco = `disco() { "${process.execPath}" "${resolve("dist/disco.js")}" "$@"; }`;
+	const rotate = async () => {
+		await recipe.run(`${disco}\n${recipe.block("bash", "Rotate")}`);
+		return recipe.run(
+			"docker inspect -f '{{range .Config.Env}}{{println .}}{{end}}' $(docker compose ps -q web) | grep ^PG",
+		);
+	};
+	const query = (login: string, sql: string) =>
+		recipe.try(`docker compose exec -T db env ${login.replaceAll("\n", " ")} psql -wAtc '${sql}'`);
+
+	const first = await rotate();
+	expect((await query(first, "create table orders ()")).exitCode).toBe(0);
+
+	const second = await rotate();
+	expect((await query(second, "select count(*) from orders")).stdout.trim()).toBe("0");
+	expect((await query(first, "select 1")).stderr).toContain("authentication failed");
 });
 
 it("a canary gets a tenth of the requests, and then half of them, also after its restart", async () => {
