@@ -8,6 +8,7 @@ import { BackendPool, type FileVersion } from "./backend-pool.ts";
 import { Connection } from "./connection.ts";
 import { type ConfigFile, parseConfigFile } from "./file-layout.ts";
 import type { LoadedStructure } from "./loaded-mark.ts";
+import { OutdatedCopy } from "./outdated-copy.ts";
 import type { PublishedBackend } from "./published-backend.ts";
 import { type Phase, ReloadState, type Trouble } from "./reload-state.ts";
 import type { ServersByBackend } from "./running-process.ts";
@@ -42,6 +43,7 @@ export class Driver {
 	readonly #state: ReloadState;
 	readonly #mark: ReturnType<DriverAccess["openMark"]>;
 	readonly #waiters: Waiters;
+	readonly #copy: OutdatedCopy;
 	readonly #abort = new AbortController();
 	/** The backend that each watch of a template reads, until its signal is aborted. */
 	readonly #readers = new Map<AbortSignal, PublishedBackend>();
@@ -76,6 +78,7 @@ export class Driver {
 		this.#state = new ReloadState(clock);
 		this.#mark = deps.access.openMark(config.file ?? "");
 		this.#waiters = createWaiters(clock);
+		this.#copy = new OutdatedCopy(deps.access.readFile);
 
 		this.#pool = new BackendPool({
 			...deps,
@@ -153,6 +156,7 @@ export class Driver {
 			hasOnlyServers: phases.includes("newServers") && !phases.includes("newStructure"),
 			before: async () => {
 				if (change !== "applied") await this.#expectProcess(file);
+				if (change === "newStructure") this.#copy.expectAfter(this.#deps.clock.nowMs());
 			},
 			after: () => {
 				if (file.text !== this.#disk.file.text || this.#state.isDue) this.#state.written(change);
@@ -551,12 +555,19 @@ export class Driver {
 
 	/** Returns why the program is not ready, in words that reveal no data. */
 	problem(): string | undefined {
-		if (!this.#state.isDue && this.#findTrouble()?.kind === "down") return "HAProxy does not reply on its socket";
+		if (!this.#state.isDue && this.#findTrouble()?.kind === "down")
+			return "HAProxy does not reply on its socket; if it runs, restart it";
 
 		// With `grace`, a replaced process goes on listening on purpose.
 		const [rival] = this.#connections.flatMap(({ replaced }) => replaced.rival ?? []);
 		if (rival !== undefined && !/^[ \t]*grace\s/m.test(this.#disk.file.structure))
 			return `a second HAProxy has taken the socket, and process ${rival} still serves its old servers; stop both, and start HAProxy once`;
+
+		const loader = this.#connections.find((each) => each.replies && this.#mustLoad(each));
+		const pid = this.#state.isDue ? undefined : loader?.status().Pid;
+		const copy = pid ? this.#copy.find(pid, this.#disk.file.structure) : undefined;
+		if (copy !== undefined)
+			return `HAProxy loads ${copy}, which lacks the last edit; start it with ${this.#config.file}`;
 
 		const lacksServers = this.hasBlock ? !isApplied([this.status()]) : this.#state.trouble?.kind === "differs";
 		return lacksServers ? "HAProxy does not have the current servers" : undefined;

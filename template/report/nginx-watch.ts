@@ -13,7 +13,7 @@ const nginxDirectory = "/etc/nginx/";
 export interface NginxWatch {
 	/** Looks for the nginx of each file. Call it after the commands have run. */
 	look(): void;
-	/** Returns a message if an nginx that was found has stopped, and no other has replaced it. */
+	/** Returns a message if an nginx that was found has stopped without a successor, or loads another file. */
 	problem(): string | undefined;
 }
 
@@ -24,6 +24,8 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 	const masters = new Map<string, number>();
 	/** The file that each known pid file belongs to. */
 	const pidFiles = new Map<string, string>();
+	/** The link through which the nginx of a file has loaded it. */
+	const links = new Map<string, string>();
 
 	function findMasters(): void {
 		for (const [pidFile, file] of pidFiles) {
@@ -43,12 +45,16 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 				for (const { pid, directory } of findMastersByPrefix(file)) {
 					masters.set(file, pid);
 					pidFiles.set(resolve(directory, "nginx.pid"), file);
+					links.set(file, resolve(directory, "nginx.conf"));
 				}
 		},
 		problem() {
 			findMasters();
 			const file = files.find((each) => masters.has(each) && !isMaster(masters.get(each)));
-			return file && `the nginx of ${file} has stopped; start it again`;
+			if (file !== undefined) return `the nginx of ${file} has stopped; start it again`;
+
+			const [target, link] = [...links].find(([each, path]) => leadsElsewhere(path, each)) ?? [];
+			return link && `nginx loads ${link}, which no longer leads to ${target}; restore the link, and reload nginx`;
 		},
 	};
 }
@@ -56,6 +62,11 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 function findMainFile(destination: string): string | undefined {
 	if (basename(destination) === "nginx.conf") return destination;
 	return resolve(destination).startsWith(nginxDirectory) ? `${nginxDirectory}nginx.conf` : undefined;
+}
+
+function leadsElsewhere(link: string, file: string): boolean {
+	const [actual, wanted] = [link, file].map((path) => ifVisible(() => realpathSync(path)));
+	return actual !== "" && wanted !== "" && actual !== wanted;
 }
 
 function isMaster(pid: number | undefined): boolean {

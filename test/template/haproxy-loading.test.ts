@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { rmSync, symlinkSync } from "node:fs";
+import { rmSync, statSync, symlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
@@ -63,6 +63,30 @@ test("a reload that only exits with 0 has failed, and the loaded file is followe
 	await site.serves(["w"]);
 	await site.isReady(true);
 	expect(site.read(".haproxy.cfg.reload")).toBe("");
+});
+
+test("an HAProxy that loads a copy is ready only if the command updates that copy", async () => {
+	const site = await prepare(call("api"));
+	const load = 'haproxy -D -p pid -f "$PWD/copy.cfg" -sf $(cat pid)';
+	const setReload = (first: string) => site.edit("bin/reload", () => `#!/bin/sh\n${first}\n${load}\n`);
+	setReload("(cat haproxy.cfg; echo '# converted') >copy.cfg");
+	const tool = site.start();
+	await site.isReady(true);
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+	await site.isReady(true);
+
+	setReload("");
+	await eventually("an older copy", () => Date.now() - statSync(site.path("copy.cfg")).ctimeMs > 200);
+	site.save(`retries 2\n${call("api")}`);
+	tool.child.kill("SIGHUP");
+	const summaries = async () => (await agent.client.consumers.tools()).map(({ Summary }) => Summary).join();
+	await eventually("the warning", async () => (await summaries()).includes(site.path("copy.cfg")));
+	await site.isReady(false);
+
+	setReload("cp haproxy.cfg copy.cfg");
+	await succeed(site.path("bin/reload"), [], { cwd: site.path("") });
+	await site.isReady(true);
 });
 
 test("a reload by signal waits until its new port is free", async () => {

@@ -212,7 +212,7 @@ test("the script reloads with BusyBox, and with a pid file that the template nam
 	expect(site.read("own name.pid")).toBe(master);
 });
 
-test("an nginx whose directory only links to the rendered file is missed when it stops", async () => {
+test("an nginx whose directory only links to the rendered file is missed when it stops, or loses the link", async () => {
 	const site = prepare();
 	await render(site);
 	const rendered = site.path("rendered/nginx.conf");
@@ -229,6 +229,9 @@ test("an nginx whose directory only links to the rendered file is missed when it
 	expect(await eventually("the warning", watch.problem)).toContain(rendered);
 	expect(await reload(site)).toMatchObject({ exitCode: 0 });
 	expect(watch.problem()).toBeUndefined();
+
+	await succeed("sed", ["-i", "", site.path("nginx.conf")]);
+	expect(watch.problem()).toContain("no longer leads to");
 });
 
 test("the script finds its nginx after its own files were deleted", async () => {
