@@ -124,6 +124,13 @@ it.each(toolProblemCodes)("passes on %s of a tool, even while it starts", (Code)
 	]);
 });
 
+it("names the file of a tool only if its machine has another tool of that kind", () => {
+	const writing = (Destination: string, State: string) => tool({ Files: [{ Destination, State }] as never });
+	const [failed, other] = [writing("nginx.conf", "failed"), writing("haproxy.cfg", "rendered")];
+	expect(judged({ tools: [failed] }).Problems[0]?.Text).not.toContain("nginx.conf");
+	expect(judged({ tools: [failed, other] }).Problems[0]?.Text).toContain("(nginx.conf) is not ready");
+});
+
 it("says in the headline that a site hangs", () => {
 	const { Headline, Problems } = judged(route({ State: "degraded", Cause: "requests-failing", IsHanging: true }));
 	expect([Headline, Problems]).toMatchObject(["A site hangs", [{ Code: "route-degraded", IsHanging: true }]]);

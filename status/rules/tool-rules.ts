@@ -39,7 +39,13 @@ export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Find
 		const isSwitchedOff = ({ Node, Files }: Tool) => spared.includes(Node) && Files.some(({ IsUnknown }) => IsUnknown);
 		const otherTools = facts.tools.filter((tool) => !isBalancer(tool) && !isSwitchedOff(tool));
 		const lostMachines = new Set([...findLostMachines(facts), ...spared]);
-		return [...facts.balancers, ...otherTools].flatMap((tool) => findToolProblems(tool, lostMachines, nowMs));
+		const hasTwin = (tool: Tool) => otherTools.some((each) => each !== tool && isSameKind(each, tool));
+
+		return [...facts.balancers, ...otherTools].flatMap((tool) => {
+			// A tool that announces no problems is judged by its readiness and its files.
+			if (!tool.Problems?.length) return findReadinessProblems(tool, () => hasTwin(tool), nowMs);
+			return findAnnouncedProblems(tool, lostMachines);
+		});
 	},
 ];
 
@@ -48,13 +54,12 @@ export function isToolStarting({ StartedAt }: Tool, nowMs: number): boolean {
 	return Math.abs(nowMs - Date.parse(StartedAt)) < startMsMax;
 }
 
-/**
- * Returns the problems that a tool announces. If there are none, reports whether it is not ready or has outdated files.
- */
-function findToolProblems(tool: Tool, lostMachines: ReadonlySet<string>, nowMs: number): readonly Finding[] {
-	const { Problems = [] } = tool;
-	if (Problems.length === 0) return findReadinessProblems(tool, nowMs);
+function isSameKind(one: Tool, other: Tool): boolean {
+	return one.Name === other.Name && one.Host === other.Host && !isBalancer(other);
+}
 
+function findAnnouncedProblems(tool: Tool, lostMachines: ReadonlySet<string>): readonly Finding[] {
+	const { Problems = [] } = tool;
 	// The link to a lost machine cannot work, and its advice about firewalls would mislead.
 	const unexplained = Problems.filter(({ Peer }) => Peer === undefined || !lostMachines.has(Peer));
 	return unexplained.map((problem) => describeAnnouncedProblem(tool, problem));
@@ -91,12 +96,13 @@ function describeAnnouncedProblem(tool: Tool, problem: AnnouncedProblem): Findin
 }
 
 /** Reports a tool that is not ready or has outdated files. The result has at most one element. */
-function findReadinessProblems(tool: Tool, nowMs: number): readonly Finding[] {
+function findReadinessProblems(tool: Tool, hasTwin: () => boolean, nowMs: number): readonly Finding[] {
 	const { Name, Host, Ready, Summary, Files } = tool;
 	const outdatedFiles = Files.filter(({ State }) => State !== "rendered");
 	if (Ready && outdatedFiles.length === 0) return [];
 
-	const toolName = formatToolName(tool);
+	const job = Files[0]?.Destination || Files[0]?.Name;
+	const toolName = job && hasTwin() ? `${Name} on ${Host} (${job})` : formatToolName(tool);
 	const reason = Ready
 		? `${outdatedFiles.length} of its ${Files.length} files failed to render or are missing current data`
 		: Summary;
