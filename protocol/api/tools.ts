@@ -132,6 +132,8 @@ export interface ToolProblem {
 	/** For a crash: the name of the container, and the instances that it provides when it is running. */
 	readonly Container?: string;
 	readonly Instances?: readonly { readonly Service: string; readonly ID: string }[];
+	/** For a side job with its own code in the status. Agents take a code that they do not know for a failure. */
+	readonly Job?: string;
 	/** For a link that is down: the node at its other end. */
 	readonly Peer?: string;
 }

@@ -79,7 +79,7 @@ const useBody = objectOf({ Kind: text, Name: text, Tag: text, Statuses: text }, 
 
 const instanceBody = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
 const problemBody = objectOf(
-	{ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instanceBody), Peer: text },
+	{ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instanceBody), Peer: text, Job: text },
 	{ ignoreUnknown: true },
 );
 
@@ -287,12 +287,13 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 			Diff: (each.Diff ?? "").slice(0, diffMax),
 		})),
 		...(input.Problems && {
-			Problems: input.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances, Peer }) => ({
+			Problems: input.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances, Peer, Job }) => ({
 				Code: truncateText(Code),
 				Text: truncateText(Text),
 				...(Advice && { Advice: truncateText(Advice) }),
 				...(Container && { Container: truncateText(Container) }),
 				...(Peer && { Peer: truncateText(Peer) }),
+				...(Job && { Job: truncateText(Job) }),
 				...(Instances && {
 					Instances: Instances.slice(0, problemsMax).map(({ Service, ID }) => ({
 						Service: truncateText(Service),
