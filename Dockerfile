@@ -113,6 +113,9 @@ STOPSIGNAL SIGTERM
 
 # Serves containers at their domains, in the host's network (docs/start/domains.md).
 FROM together AS edge
+# Leases need these two programs.
+RUN { command -v nft && command -v ip; } \
+	|| { apt-get update && apt-get install -y --no-install-recommends nftables iproute2 && rm -rf /var/lib/apt/lists/*; }
 # `disco-edge tools` installs these together with the programs.
 COPY --from=build /src/examples /opt/examples
 COPY --from=build /src/LICENSE* /opt/

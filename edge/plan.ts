@@ -14,8 +14,8 @@ export interface EdgePlan {
 	readonly joinToken: string | undefined;
 }
 
-export const edgeUsage = `Usage: docker run -d --name disco --network host -v disco:/data -v /var/run/docker.sock:/var/run/docker.sock \\
-         disco-edge [init | join TOKEN] [options of disco agent]
+export const edgeUsage = `Usage: docker run -d --name disco --network host --cap-add NET_ADMIN -v disco:/data \\
+         -v /var/run/docker.sock:/var/run/docker.sock disco-edge [init | join TOKEN] [options of disco agent]
 
 Serves each container that sets SERVICE_<port>_ROUTE at its domain. "init" makes this machine the first in a cluster, and "join" adds it to an
 existing one. DISCO_LABELS=nginx-proxy,traefik translates the labels of those proxies. The variables in "disco-template balancer -h" also apply.

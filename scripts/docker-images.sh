@@ -3,7 +3,7 @@
 #
 #   node:24-trixie-slim     Debian 13, the Node that we ship, this machine's npm, and the packages of
 #                           package-lock.json in npm's cache
-#   haproxy:3.2-trixie      Debian 13 and HAProxy 3.2
+#   haproxy:3.2-trixie      Debian 13 and HAProxy 3.2, with this machine's nft and ip
 #   busybox:static          for the applications and clients of tests
 #
 # Docker treats these names and the Dockerfile's, which start with docker.io/library/, as the same.
@@ -68,9 +68,23 @@ make_node() {
 	if builds; then node_with_npm; else tar -c -C "$roots/node" .; fi | import node:24-trixie-slim -c 'CMD ["node"]'
 }
 
+# add_network_programs ROOT: adds what the Dockerfile would install for leases, because no mirror can be reached.
+add_network_programs() {
+	local root=$1 program library path
+	for program in nft ip; do
+		path=$(PATH=$PATH:/usr/sbin command -v $program)
+		cp -L "$path" "$root/usr/sbin/"
+		for library in $(ldd "$path" | awk '$2 == "=>" { print $3 }'); do
+			[ -e "$root$library" ] || cp -L "$library" "$root$library"
+		done
+	done
+}
+
 # Our images inherit these settings from the public one, unless the Dockerfile replaces them.
 make_haproxy() {
-	tar -c -C "$roots/haproxy" . | import haproxy:3.2-trixie -c 'USER haproxy' -c 'WORKDIR /var/lib/haproxy' \
+	cp -a "$roots/haproxy" "$work/haproxy"
+	add_network_programs "$work/haproxy"
+	tar -c -C "$work/haproxy" . | import haproxy:3.2-trixie -c 'USER haproxy' -c 'WORKDIR /var/lib/haproxy' \
 		-c 'CMD ["haproxy","-W","-db","-f","/usr/local/etc/haproxy/haproxy.cfg"]'
 }
 

@@ -37,6 +37,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 		env: script("bench/env.ts", "the start and restart time of disco-env"),
 		secrets: script("bench/secrets.ts", "secrets from Vault, compared with consul-template"),
 		edge: script("bench/edge.ts", "routes, compared with Traefik and Caddy"),
+		leaks: script("bench/leaks/main.ts", "requests that reach the wrong container, compared with Traefik"),
 		"edge-scale": script("bench/edge/scale.ts", "500 and 5,000 routes, compared with Traefik"),
 		"plain-route": script("bench/plain-route.ts", "a plain route, compared with a minimal HAProxy"),
 		traffic: script("bench/traffic/main.ts", "one bad replica, compared with Traefik and Caddy"),

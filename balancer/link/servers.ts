@@ -41,7 +41,8 @@ export function linkServerName(instance: RouteInstance, protocol: LinkProtocol, 
 export function withLinkAddress(instance: RouteInstance): RouteInstance {
 	const { Link: link } = instance;
 	if (link?.way === "linked") return { ...instance, Address: link.address, Port: link.port };
-	return link?.way === "down" ? { ...instance, Status: "critical" } : instance;
+	if (link?.way === "down") return { ...instance, Status: "critical" };
+	return instance.Lease === undefined ? instance : { ...instance, Address: instance.Lease };
 }
 
 /**
@@ -111,7 +112,7 @@ function deliveryServers(instance: RouteInstance, protocol: LinkProtocol): reado
 
 	const named = { name: deliveryName(instance, protocol), options: protocolOptions(protocol) };
 	const checked = protocol === "h2c" && { options: `${named.options} ${h2cCheck}`, startsDown: true };
-	const servers = selectInstances([instance]).instances.map(
+	const servers = selectInstances([withLinkAddress(instance)]).instances.map(
 		({ address, port }): Server => ({
 			...named,
 			...checked,

@@ -41,6 +41,8 @@ export interface RouteInstance
 	 * check.
 	 */
 	readonly WithoutAgent?: Pick<RouteInstance, "Status" | "Failing">;
+	/** The address at which this balancer reaches a container on its machine. Reports show `Address` instead. */
+	readonly Lease?: string;
 	/** Set only for containers, and only on a balancer with an mTLS link. */
 	readonly Link?: InstanceLink;
 }

@@ -53,7 +53,12 @@ function checkAgainstDocker(instance: RouteInstance, running: ContainerService |
 	// served with its predecessor's rules.
 	if (running === undefined || !hasSameLabels(instance, running)) return markUnconfirmed(instance);
 
-	const updated = { ...instance, Address: running.address || instance.Address, Port: running.port };
+	const updated = {
+		...instance,
+		Address: running.address || instance.Address,
+		Port: running.port,
+		...(running.lease && { Lease: running.lease }),
+	};
 	const isHealthy = running.status === "passing" || (running.isStarting && instance.HasStarted);
 	if (isHealthy || instance.Status === "critical") return updated;
 

@@ -38,15 +38,32 @@ export function createBridgeCheck(): (address: string) => boolean {
 export function gatewayAddress(): string | undefined {
 	if (!existsSync("/proc/net/fib_trie")) return undefined;
 	const routes = readRoutes();
-	const localAddresses = readFileSync("/proc/net/fib_trie", "utf8").match(/[\d.]+(?=\s+\/32 host LOCAL)/g);
-	return localAddresses?.find((address) => findRouteDevice(address, routes) === "docker0");
+	return readLocalAddresses().find((address) => findRouteDevice(address, routes) === "docker0");
 }
 
-/** Returns the network device of the most specific route that matches an IPv4 address. */
+/** Returns the container bridge to which an IPv4 address is routed, and this machine's address in that subnet. */
+export function findBridge(address: string): { readonly name: string; readonly gateway: string } | undefined {
+	if (!isBridged(address)) return undefined;
+
+	const routes = readRoutes();
+	const route = findRoute(address, routes);
+	const gateway = readLocalAddresses().find((each) => findRoute(each, routes) === route);
+	return route === undefined || gateway === undefined ? undefined : { name: route.device, gateway };
+}
+
+function readLocalAddresses(): readonly string[] {
+	return readFileSync("/proc/net/fib_trie", "utf8").match(/[\d.]+(?=\s+\/32 host LOCAL)/g) ?? [];
+}
+
 function findRouteDevice(address: string, routes: readonly KernelRoute[]): string | undefined {
+	return findRoute(address, routes)?.device;
+}
+
+/** Returns the most specific route that matches an IPv4 address. */
+function findRoute(address: string, routes: readonly KernelRoute[]): KernelRoute | undefined {
 	if (!/^(?:\d+\.){3}\d+$/.test(address)) return undefined;
 	const number = Buffer.from(address.split(".").map(Number)).readUInt32BE();
-	return routes.find(({ network, mask }) => (number & mask) >>> 0 === network)?.device;
+	return routes.find(({ network, mask }) => (number & mask) >>> 0 === network);
 }
 
 /** Reads the kernel's IPv4 routes, longest prefix first. */

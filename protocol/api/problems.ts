@@ -37,7 +37,7 @@ export const problemCodes = /* @__PURE__ */ [
 	joinCodes,
 	toolProblemCodes,
 	["balancer-missing", "balancer-not-ready", "balancer-silent", "balancer-problem"] as const,
-	["registrator-silent", "tool-not-ready", "tool-problem", "network-not-connected"] as const,
+	["registrator-silent", "tool-not-ready", "tool-problem", "network-not-connected", "leases-unavailable"] as const,
 	["route-down", "route-refused", "route-degraded", "route-updating"] as const,
 	["deploy-unfinished", "deploy-missed", "deploy-failed"] as const,
 	["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const,

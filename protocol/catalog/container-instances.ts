@@ -106,6 +106,8 @@ export interface ContainerService {
 	readonly id: string;
 	readonly name: string;
 	readonly address: string;
+	/** The address at which HAProxy reaches the container, if it has a lease. */
+	readonly lease?: string;
 	readonly port: number;
 	readonly meta: Readonly<Record<string, string>>;
 	/** Absent if other programs may change the tags, because the registrator then does not know the current ones. */

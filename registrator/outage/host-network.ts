@@ -50,7 +50,7 @@ export const hostNetwork: HostNetwork = {
  * Reads the forwarding table of a bridge. Returns no entries if the interface is not a bridge, or if it changes while
  * it is being read.
  */
-function forwardingEntries(bridge: string): (readonly [mac: string, port: string])[] {
+export function forwardingEntries(bridge: string): (readonly [mac: string, port: string])[] {
 	const directory = `${interfacesDirectory}/${bridge}`;
 
 	try {

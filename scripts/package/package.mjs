@@ -209,7 +209,7 @@ function control(architecture, dir) {
 		Maintainer: "disco",
 		"Installed-Size": size,
 		Depends: "libc6 (>= 2.28), libstdc++6, passwd, procps, init-system-helpers",
-		Recommends: "ca-certificates",
+		Recommends: "ca-certificates, nftables, iproute2",
 		Suggests: "haproxy, docker.io | docker-ce",
 		Section: "net",
 		Priority: "optional",

@@ -42,9 +42,10 @@ export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Find
 		const hasTwin = (tool: Tool) => otherTools.some((each) => each !== tool && isSameKind(each, tool));
 
 		return [...facts.balancers, ...otherTools].flatMap((tool) => {
-			// A tool that announces no problems is judged by its readiness and its files.
-			if (!tool.Problems?.length) return findReadinessProblems(tool, () => hasTwin(tool), nowMs);
-			return findAnnouncedProblems(tool, lostMachines);
+			// A tool that announces no problems is judged by its readiness and its files. Missing leases explain neither.
+			const announced = findAnnouncedProblems(tool, lostMachines);
+			if (tool.Problems?.some(({ Job }) => Job !== "leases")) return announced;
+			return [...findReadinessProblems(tool, () => hasTwin(tool), nowMs), ...announced];
 		});
 	},
 ];
@@ -84,6 +85,8 @@ function describeAnnouncedProblem(tool: Tool, problem: AnnouncedProblem): Findin
 	}
 
 	const details = { ...about("tool", `${Name} on ${Host}`), Reason: Text };
+	if (problem.Job === "leases") return warning("leases-unavailable", `on ${Host}, ${Text}`, Advice, details);
+
 	const knownCode = [...severities.keys()].find((code) => code === Code);
 	// A newer tool may announce a code that this version does not know. It is reported under a generic code.
 	if (knownCode === undefined) {

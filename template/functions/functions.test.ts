@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { ownNetworkId } from "../../lib/node/network-namespace.ts";
 import { type GoValue, parse } from "../gotmpl/index.ts";
 import { createFunctions, preloadFunctions } from "./index.ts";
 import { recordTypes } from "./record-types.ts";
@@ -22,6 +23,7 @@ async function render(text: string, data: Readonly<Record<string, unknown>> = {}
 			nowMs: () => nowMs,
 			scratch: () => scratch,
 			execute: (name, dot) => template.execute({ functions, template: name, data: dot }),
+			template: { text, destination: "out.conf" },
 			sandboxPath: undefined,
 			sandboxesEffects: true,
 			compat: false,
@@ -321,6 +323,20 @@ describe("API functions", () => {
 				" }",
 			]);
 			expect(warnings).toEqual([expect.stringContaining("port 0"), expect.stringContaining("requires protection")]);
+		});
+
+		it.each([
+			["in the lease's network", true, ownNetworkId(), "244.1.2.3:7 max_fails=0; # disco: lease of api-1"],
+			["in a container", false, ownNetworkId(), "10.0.0.1:7 max_fails=0; # disco: container"],
+			["on another machine", true, "other", "10.0.0.1:7 max_fails=0; # disco: container"],
+		])("prints the address that works for a proxy %s", async (_, isLocal, network, line) => {
+			const ServiceTaggedAddresses = { [`disco_lease_${network}`]: { Address: "244.1.2.3", Port: 7 } };
+			const leased = instance(7, { ServiceMeta: { disco_container: "m1:api-1" }, ServiceTaggedAddresses });
+			const data = { "health.service(api|any)": [leased], "proxy.local(nginx out.conf)": isLocal };
+
+			expect((await render('{{ nginxServers "api|any" }}', data)).text).toBe(`\n\t\tserver ${line}\n`);
+			const forOthers = '{{ range service "api|any" | entriesFor "prometheus" }}{{ .HostPort }}{{ end }}';
+			expect((await render(forOthers, data)).text).toBe("10.0.0.1:7");
 		});
 
 		it("prints a placeholder without an instance, and serves no unhealthy one with any filter", async () => {

@@ -3,6 +3,7 @@ import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { BackendSpec } from "./backend.ts";
 import type { FollowSettings } from "./catalog.ts";
 import type { ConfigFile } from "./file-layout.ts";
+import { LeaseFilter } from "./lease-filter.ts";
 import { ProtectionFilter } from "./protection.ts";
 import { PublishedBackend } from "./published-backend.ts";
 import type { ServersByBackend } from "./running-process.ts";
@@ -39,6 +40,7 @@ export class BackendPool {
 	readonly #backends = new Map<string, PublishedBackend>();
 	readonly #feeds = new Map<string, ServiceFeed>();
 	readonly #protection: ProtectionFilter;
+	readonly #leases: LeaseFilter;
 	/** The first goal gets 2, because the template's dependency reports index 1 while there are no lines. */
 	#generation = 1;
 
@@ -50,9 +52,11 @@ export class BackendPool {
 			if (message === undefined) return;
 			for (const feed of this.#feeds.values()) if (feed.allowed === undefined) feed.setError(message);
 		};
-		this.#protection = new ProtectionFilter({ ...options, onError }, () => {
+		const filterAgain = () => {
 			for (const feed of this.#feeds.values()) feed.filter();
-		});
+		};
+		this.#protection = new ProtectionFilter({ ...options, onError }, filterAgain);
+		this.#leases = new LeaseFilter({ ...options, onError }, options.config.file, filterAgain);
 	}
 
 	/** Returns the backend for a spec. A new one adopts the `existing` servers. */
@@ -85,6 +89,7 @@ export class BackendPool {
 			backend: name,
 			dependency: isChosenInBlock ? instancesDependency(service) : calledInstancesDependency(service),
 			protection: isChosenInBlock ? undefined : this.#protection,
+			leases: this.#leases,
 			emptyHoldMs: config.emptyHoldMs,
 			hadServers: this.#options.holdsFirstResult && servers.some(takesRequests),
 		});
@@ -134,6 +139,6 @@ export class BackendPool {
 	async close(): Promise<void> {
 		const ended = [...this.#feeds.values()].map((feed) => feed.ended);
 		this.retain(new Set());
-		await Promise.all([...ended, this.#protection.closed()]);
+		await Promise.all([...ended, this.#protection.closed(), this.#leases.closed()]);
 	}
 }

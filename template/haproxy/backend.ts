@@ -68,7 +68,9 @@ export class Backend {
 		return inOrder.map(({ name, key, address, port }) => {
 			const instance = key === undefined ? undefined : byKey.get(key);
 			if (instance === undefined) return { name, address, port, weight: 1, state: "maint" };
-			return { name, address, port, weight: instance.weight, state: instance.draining ? "drain" : "ready" };
+
+			const { weight, draining, comment } = instance;
+			return { name, address, port, weight, state: draining ? "drain" : "ready", ...(comment && { comment }) };
 		});
 	}
 

@@ -1,8 +1,8 @@
 import { crc32 } from "../../lib/checksum/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { LeftOutInstance } from "../../protocol/api/index.ts";
-import type { ServiceInstanceRecord } from "../dependencies/index.ts";
 import { validateEndpoint } from "../functions/index.ts";
+import type { LeasedRecord } from "./lease-filter.ts";
 
 /** A service instance, reduced to the fields that a backend needs. */
 export interface Instance {
@@ -17,9 +17,10 @@ export interface Instance {
 	/** From 0 to 256. */
 	readonly weight: number;
 	readonly draining: boolean;
+	readonly comment?: string;
 }
 
-type InstanceRecord = Pick<ServiceInstanceRecord, "Node" | "ID" | "Address" | "Port" | "Status" | "Weights">;
+type InstanceRecord = Pick<LeasedRecord, "Node" | "ID" | "Address" | "Port" | "Status" | "Weights" | "Comment">;
 
 /** A record that HAProxy can use, with its normalized address and its weight before scaling. */
 interface UsableRecord {
@@ -126,6 +127,7 @@ function toInstance({ record, address, weight }: UsableRecord, weightScale: numb
 		// A positive weight is never rounded down to 0, because the server would then receive no requests.
 		weight: weight === 0 ? 0 : Math.max(1, Math.round(weight * weightScale)),
 		draining: record.Status === "maintenance",
+		...(record.Comment !== undefined && { comment: record.Comment }),
 	};
 }
 

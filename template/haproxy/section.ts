@@ -74,7 +74,7 @@ function formatServerLine(server: Server, options: string, freeSlotWeight: numbe
 	const inactiveWeight = isFree ? freeSlotWeight : 0;
 	const weight = server.state === "ready" ? server.weight : inactiveWeight;
 
-	return [`server ${server.name} ${endpoint} weight ${weight}`, options, isFree ? "disabled" : ""]
+	return [`server ${server.name} ${endpoint} weight ${weight}`, options, isFree ? "disabled" : (server.comment ?? "")]
 		.filter((part) => part !== "")
 		.join(" ");
 }
@@ -141,7 +141,10 @@ function parseServerLine(line: string, options: string): Server | undefined {
 	if (groups === undefined) return undefined;
 
 	const { name = "", endpoint = "", port, weight, rest = "" } = groups;
-	const isFree = / disabled$/.test(rest) && rest.trim() !== parseServerOptions(options).fileText(name);
+	const isFree =
+		/ disabled$/.test(rest) &&
+		!rest.includes(" # disco: ") &&
+		rest.trim() !== parseServerOptions(options).fileText(name);
 	const occupiedState = weight === "0" ? "drain" : "ready";
 
 	return {

@@ -20,6 +20,8 @@ export interface Server {
 	readonly options?: string;
 	/** Whether the server must pass its health check before it gets requests, after it has left maintenance. */
 	readonly startsDown?: boolean;
+	/** The comment that ends its line in the file. */
+	readonly comment?: string;
 }
 
 /** The current state of a server in the running HAProxy. */

@@ -4,6 +4,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { isMaintenanceCheck } from "../../protocol/api/maintenance.ts";
 import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { type CatalogSettings, followInstances } from "./catalog.ts";
+import type { LeaseFilter } from "./lease-filter.ts";
 import type { AllowedInstances, ProtectionFilter } from "./protection.ts";
 
 /** Maximum number of logged messages that are remembered for a feed. */
@@ -17,6 +18,7 @@ interface Options extends Omit<CatalogSettings, "signal" | "onError" | "onInstan
 	readonly log: Logger;
 	/** Undefined if the user has chosen the service in a `backend` block, which then serves all of its instances. */
 	readonly protection: ProtectionFilter | undefined;
+	readonly leases: LeaseFilter;
 }
 
 /** A draining server keeps its sticky sessions, which must end when its instance stops working. */
@@ -72,14 +74,15 @@ export class ServiceFeed {
 		return this.#records?.some(({ Status }) => Status === "passing" || Status === "warning") === true;
 	}
 
-	/** Passes the latest instances to the listeners, unless their protection is not known yet. */
+	/** Passes the latest instances to the listeners, unless their protection or their addresses are not known yet. */
 	filter(): void {
-		const { protection } = this.#options;
+		const { protection, leases } = this.#options;
 		const records = this.#records;
 		const allowed = records && (protection === undefined ? { records, leftOut: [] } : protection.filter(records));
-		if (allowed === undefined) return;
+		const leased = allowed && leases.apply(allowed.records);
+		if (allowed === undefined || leased === undefined) return;
 
-		this.allowed = allowed;
+		this.allowed = { ...allowed, records: leased };
 		this.error = undefined;
 		for (const listener of this.listeners) listener();
 	}

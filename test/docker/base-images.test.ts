@@ -4,7 +4,7 @@ import { succeed } from "../support/programs.ts";
 it("the tested disco-edge has the system of the one that users build, and no additional programs", async () => {
 	const script = `. /etc/os-release; echo "$ID $VERSION_ID"; node --version; haproxy -v | head -n 1
 		ldd "$(command -v haproxy)" | grep jemalloc
-		for program in busybox curl wget vi ps ip; do command -v $program || true; done`;
+		for program in busybox curl wget vi ps; do command -v $program || true; done`;
 
 	const output = await succeed("docker", [
 		"run",

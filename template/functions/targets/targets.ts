@@ -35,6 +35,8 @@ export interface Target {
 	 * target cannot enforce the protection.
 	 */
 	readonly servesClients?: true;
+	/** Set for a proxy that connects to the leases of containers, if it runs in their network. */
+	readonly proxy?: "haproxy" | "nginx";
 }
 
 const forAllNames = (rule: NameRule) => ({ services: rule, instances: rule, keys: rule });
@@ -43,8 +45,8 @@ const environment: Target = { ...forAllNames(variableNames), address: "host", om
 const document: Target = { ...forAllNames(anyNames), address: "host", omitsClashes: true, nestsKeys: true };
 
 const targets: Readonly<Record<string, Target>> = {
-	haproxy: { ...proxy, instances: serverNames, address: "host" },
-	nginx: { ...proxy, address: "resolved" },
+	haproxy: { ...proxy, instances: serverNames, address: "host", proxy: "haproxy" },
+	nginx: { ...proxy, address: "resolved", proxy: "nginx" },
 	iptables: { ...proxy, address: "ipv4" },
 	nftables: { ...proxy, address: "ipv4" },
 	f5: { services: propertyNames, instances: serverNames, keys: propertyNames, address: "ip", servesClients: true },

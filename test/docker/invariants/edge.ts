@@ -38,6 +38,7 @@ export class Edge {
 
 	async #run(...words: readonly string[]): Promise<void> {
 		const options = ["--name=disco", "--network=host", `--hostname=${this.#hostname}`, `--volume=${this.volume}:/data`];
+		options.push("--cap-add=NET_ADMIN");
 		// A failed test prints the log, which shows reloads and server changes only at this level.
 		options.push("--env=DISCO_LOG_LEVEL=info");
 		await this.machine.docker("run", "-d", "--no-healthcheck", ...options, ...this.machine.socketOptions, ...words);

@@ -1,0 +1,2 @@
+/** Gives containers addresses that no other container ever gets (docs/internals/leases.md). */
+export { openLeases, wantsLeases } from "./open.ts";
