@@ -66,7 +66,7 @@ function exists({ name, index }: Device): boolean {
 	return readDevice(name)?.index === index;
 }
 
-/** The metric of a lease's route is its container's address, so the routes are all that is needed to write the table. */
+/** The metric of a lease's route is its container's address, so the table can be derived from the routes. */
 const toMetric = (address: string) => Buffer.from(address.split(".").map(Number)).readUInt32BE();
 const toAddress = (metric: number) => [24, 16, 8, 0].map((shift) => (metric >>> shift) & 255).join(".");
 
@@ -81,7 +81,9 @@ async function readRoutes(): ReturnType<LeaseKernel["readRoutes"]> {
 
 	// A route that only discards packets, as for reserved ranges, loses nothing.
 	const deliversPackets = ({ type = "unicast" }: PrintedRoute) => type === "unicast" || type === "local";
-	const conflict = all.find((each) => each.protocol !== routeProtocol && deliversPackets(each) && claimsRange(each.dst));
+	const conflict = all.find(
+		(each) => each.protocol !== routeProtocol && deliversPackets(each) && claimsRange(each.dst),
+	);
 	return { routes, conflict: conflict?.dst };
 }
 
@@ -113,10 +115,14 @@ function isUp({ name }: Device): boolean {
 	}
 }
 
-async function runNft(script: string): Promise<void> {
+/** Returns whether this process has the capability NET_ADMIN. */
+export function mayChangeNetwork(): boolean {
 	const [, effective = "0"] = /^CapEff:\s*(\w+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
-	if ((BigInt(`0x${effective}`) & netAdmin) === 0n)
-		throw new DiscoError("LEASES_NOT_PERMITTED", "the capability NET_ADMIN is missing");
+	return (BigInt(`0x${effective}`) & netAdmin) !== 0n;
+}
+
+async function runNft(script: string): Promise<void> {
+	if (!mayChangeNetwork()) throw new DiscoError("LEASES_NOT_PERMITTED", "the capability NET_ADMIN is missing");
 
 	// nft reads a script from a pipe, but refuses the socket that Node would give it.
 	await run("sh", ["-c", "cat | nft -f -"], script, "nft");
