@@ -124,7 +124,9 @@ it("a database admits its own project, and another one only when it is named", a
 });
 
 it("a rotated password works, and the previous one no longer does", async () => {
-	const recipe = new Recipe("rotate-a-password.md", machine, { "postgres:17": postgres() });
+	const { environment, ...server } = postgres();
+	const withSocket = { ...server, environment: { ...(environment as object), PGHOST: "/tmp" } };
+	const recipe = new Recipe("rotate-a-password.md", machine, { "postgres:17": withSocket });
 	recipe.write(".env", "ADMIN_PASSWORD=secret\n");
 	recipe.write("login.env", "");
 	recipe.save(recipe.block("yaml", "Set it up"));
