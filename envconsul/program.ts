@@ -18,6 +18,7 @@ import {
 	announceRefusedStart,
 	describeCause,
 	describeRefusedReload,
+	mayAvoidDefaultAgent,
 } from "../protocol/tools/refusals.ts";
 import { type CommandLine, parseCommandLine, usage } from "./config/command-line.ts";
 import { buildClientOptions, buildConfig, type Config, mergeLayers } from "./config/config.ts";
@@ -55,7 +56,7 @@ async function readCommandLine(args: readonly string[], compatByDefault: boolean
 	try {
 		return parseCommandLine(args, compatByDefault);
 	} catch (error) {
-		await reportInvalidConfig(parseCommandLine([], compatByDefault), error);
+		if (!mayAvoidDefaultAgent(args)) await reportInvalidConfig(parseCommandLine([], compatByDefault), error);
 		throw error;
 	}
 }

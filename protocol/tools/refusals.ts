@@ -66,6 +66,11 @@ export async function announceRefusedStart(start: RefusedStart, openClient: Open
 	await announceExit(start.name, start.cause, { Files, ...(Configuration && { Configuration }) }, openClient);
 }
 
+/** Returns whether a command line that cannot be parsed seems to choose another agent, or to want no reports. */
+export function mayAvoidDefaultAgent(args: readonly string[]): boolean {
+	return args.some((word) => /^--?(once|dry|compat|announce|consul-addr|etcd[\w-]*)(=|$)/.test(word));
+}
+
 /** Returns whether systemd has started this very process. */
 function isSystemdUnit(): boolean {
 	return process.env["SYSTEMD_EXEC_PID"] === String(process.pid);

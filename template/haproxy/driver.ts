@@ -150,15 +150,16 @@ export class Driver {
 		const file = parseConfigFile(text, text === this.lines.output?.text ? this.lines.output : this.#disk.file);
 		const change = await this.#classify(file);
 		const phases = [change, this.#state.phase];
+		const preparedAtMs = this.#deps.clock.nowMs();
 
 		return {
 			needsReload: phases.some((phase) => phase !== "applied"),
 			hasOnlyServers: phases.includes("newServers") && !phases.includes("newStructure"),
 			before: async () => {
 				if (change !== "applied") await this.#expectProcess(file);
-				if (change === "newStructure") this.#copy.expectAfter(this.#deps.clock.nowMs());
 			},
 			after: () => {
+				if (change === "newStructure") this.#copy.expectAfter(preparedAtMs);
 				if (file.text !== this.#disk.file.text || this.#state.isDue) this.#state.written(change);
 				this.#setDisk(file);
 			},

@@ -17,9 +17,9 @@ export class OutdatedCopy {
 		this.#readFile = readFile;
 	}
 
-	/** Call it before the file gets a new structure. */
-	expectAfter(nowMs: number): void {
-		this.#writtenAtMs = nowMs - coarseMs;
+	/** Records that the file has got a new structure since this time. */
+	expectAfter(atMs: number): void {
+		this.#writtenAtMs = atMs - coarseMs;
 	}
 
 	/**

@@ -1,22 +1,28 @@
-import { announceRefusedStart, describeCause } from "../../protocol/tools/refusals.ts";
+import { announceRefusedStart, describeCause, mayAvoidDefaultAgent } from "../../protocol/tools/refusals.ts";
 import { type CommandLine, loadConfig, parseCommandLine, type RuntimeConfig } from "../config/index.ts";
 import type { Status } from "../report/status.ts";
 import { openSource } from "../sources/agent-client.ts";
 import { isAnnounced } from "./announced-tool.ts";
 
 /** Tells the agent that the configuration files cannot be loaded. Only flags and variables then say where it is. */
-export async function reportInvalidConfig(commandLine: CommandLine, error: unknown): Promise<void> {
+export async function reportInvalidConfig(
+	args: readonly string[],
+	commandLine: CommandLine,
+	error: unknown,
+): Promise<void> {
 	let config: RuntimeConfig;
 	try {
 		config = loadConfig({ ...commandLine, configPaths: [] }, process.env);
 	} catch {
-		return reportInvalidFlags(error);
+		return reportInvalidFlags(args, error);
 	}
 	await reportExit(commandLine, config, describeCause(error));
 }
 
 /** Tells the agent that the flags are invalid. Only variables then say where it is. */
-export async function reportInvalidFlags(error: unknown): Promise<void> {
+export async function reportInvalidFlags(args: readonly string[], error: unknown): Promise<void> {
+	if (mayAvoidDefaultAgent(args)) return;
+
 	const commandLine = parseCommandLine([]);
 	let config: RuntimeConfig;
 	try {

@@ -88,7 +88,8 @@ function findMastersByPrefix(file: string): readonly { readonly pid: number; rea
 	return oldest.flatMap(({ pid }) => {
 		const directory = /^nginx: master process .* -p (\/.*?\/) -/.exec(readProcFile(pid, "cmdline"))?.[1];
 		const isLinked = directory !== undefined && ifVisible(() => realpathSync(`${directory}nginx.conf`)) === target;
-		return isLinked ? { pid, directory } : [];
+		// In another container, it has another ID, and its successor could not be found.
+		return isLinked && Number(readIfVisible(`${directory}nginx.pid`)) === pid ? { pid, directory } : [];
 	});
 }
 
