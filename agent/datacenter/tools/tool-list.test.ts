@@ -230,7 +230,7 @@ it("warns about a tool on this machine that starts with an unknown token, until 
 it("lists a tool that exits without a token once, without its text, and only while it keeps failing", () => {
 	const clock = new FakeClock();
 	const list = new ToolList(clock, "n1", base.Host);
-	const exit = (more: object) => list.recordTokenlessExit({ ...base, Summary: "anything", HasExited: true, ...more });
+	const exit = (more: object) => list.recordTokenless({ ...base, Summary: "anything", HasExited: true, ...more });
 
 	expect([exit({ Host: "elsewhere" }), exit({ Name: "curl" })]).toEqual([false, false]);
 	for (const ID of ["1", "2", "3"]) {
@@ -264,4 +264,24 @@ it("a disco-env that gives other keys to a program of the same name does not rep
 		list.recordAnnouncement(announcement as unknown as ReceivedAnnouncement, "127.0.0.1", "");
 	}
 	expect(list.current()).toHaveLength(2);
+});
+
+it("warns about a tool without a token only while it fails to get ready", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1", base.Host);
+	const tool = { ...base, StartedAt: new Date(clock.nowMs()).toISOString(), Ready: false, Summary: "its own text" };
+	const after = (ms: number, change = {}) => {
+		clock.advance(ms);
+		list.recordTokenless({ ...tool, ...change });
+		return list.current().map(({ Summary }) => Summary);
+	};
+	const warning = [expect.stringContaining("it has no token")];
+
+	expect([after(1_000), after(6_000), after(60_000, { ID: "8", Ready: true })]).toEqual([[], warning, warning]);
+	expect(after(1_000, { Ready: true })).toEqual([]);
+
+	after(1_000);
+	clock.advance(1_000);
+	list.recordAnnouncement({ ...base, ID: "9", Summary: "restarted" }, "127.0.0.1", "owner");
+	expect(list.current().map(({ Summary }) => Summary)).toEqual(["restarted"]);
 });

@@ -127,7 +127,7 @@ function announce(request: ApiRequest, { toolLog: log, config }: Context): Reply
 
 	// Announcements affect the cluster's status, so anonymous clients may not send them if the default policy is `deny`.
 	if (isAnonymous && config.defaultAclPolicy === "deny") {
-		if (announcement.HasExited && isLocalCaller(request)) log?.recordTokenlessExit(announcement);
+		if (isLocalCaller(request)) log?.recordTokenless(announcement);
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
 	}
 
