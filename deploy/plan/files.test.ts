@@ -21,6 +21,11 @@ it.each([
 	["a write without its command", [change("/a", 1, 5, "render")], "written"],
 	["a finished command", [change("/a", 1, 5, "render", "command")], "loaded"],
 	["a file that has stayed the same", [change("/a", 5, 5, "render")], "loaded"],
+	[
+		"the same file while a write is being loaded",
+		[change("/a", 1, 4, "render"), change("/a", 5, 5, "render")],
+		"written",
+	],
 	["a change through HAProxy's socket", [change("api", 1, 5, "runtime")], "loaded"],
 	["only the file of an HAProxy", [change("api", 1, 4, "runtime"), change("/a", 1, 5, "render")], "behind"],
 	["another file's command", [change("/b", 1, 5, "render", "command")], "behind"],
@@ -42,9 +47,18 @@ it("a file that has failed, or whose tool is gone, still counts, and confirms no
 	}
 });
 
-it("a written file is behind while its tool is not ready", () => {
-	const readings = read([file("/a")], [change("/a", 1, 5, "render")], { Ready: false });
-	expect(readings.map((each) => findProgress(each, 5, "then"))).toEqual(["behind"]);
+it("a written file is behind while another file holds the reload back, but not for a warning of its tool", () => {
+	const changes = [change("/a", 1, 5, "render")];
+	const judge = (State: string) => read([file("/a"), file("/b", { Uses: [], State })], changes, { Ready: false });
+	expect([...judge("waiting"), ...judge("rendered")].map((each) => findProgress(each, 5, "then"))).toEqual([
+		"behind",
+		"written",
+	]);
+});
+
+it("a file that lists instances in maintenance too is no user", () => {
+	const targets = file("/a", { Uses: [{ Kind: "service", Name: "api", Statuses: "any" }] });
+	expect(read([targets, file("/b")])).toMatchObject([{ isUser: false }, { isUser: true }]);
 });
 
 it("neither a balancer nor a file that selects another tag is a user", () => {

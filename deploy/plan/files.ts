@@ -1,6 +1,13 @@
 /** Says what the files of disco-template have loaded, from the reports of their tools. Does no I/O. */
 import { findFileUses } from "../../protocol/api/file-uses.ts";
-import type { InstanceProbe, ServiceEntry, Tool, ToolChange, ToolFile } from "../../protocol/api/index.ts";
+import {
+	type InstanceProbe,
+	type ServiceEntry,
+	serviceMaintenancePrefix,
+	type Tool,
+	type ToolChange,
+	type ToolFile,
+} from "../../protocol/api/index.ts";
 import { replacementReason } from "../../protocol/catalog/deployments.ts";
 
 /**
@@ -15,8 +22,9 @@ export interface FileReading {
 	/** `PATH on NODE` */
 	readonly name: string;
 	readonly state: ToolFile["State"];
+	/** Whether nothing in the tool holds a reload back. A warning, such as of another service's empty list, does not. */
 	readonly isToolReady: boolean;
-	/** Whether the file selects the instance while that is passing. */
+	/** Whether the file selects the instance while that is passing, and not in maintenance. */
 	readonly isUser: boolean;
 	/** Why the file leaves the instance out, even without the maintenance of a deployment. */
 	readonly leftOut?: string;
@@ -66,6 +74,11 @@ export function readFiles(tools: readonly Tool[], entry: Entry): readonly FileRe
 	const { ID: id, Service: service } = entry.Service;
 	const withoutDrain = { ...entry, Checks: entry.Checks.filter(({ Notes }) => Notes !== replacementReason) };
 
+	const drained = {
+		...entry,
+		Checks: [{ CheckID: `${serviceMaintenancePrefix}${id}`, Status: "critical" }],
+	} as unknown as Entry;
+
 	return tools.flatMap((tool) => {
 		// The state of a file is judged separately, so ask what it would do if it were up to date.
 		const findUse = (file: ToolFile, instance: Entry) => {
@@ -77,30 +90,36 @@ export function readFiles(tools: readonly Tool[], entry: Entry): readonly FileRe
 
 		return files.map((file) => {
 			const use = findUse(file, withoutDrain);
+			const selects = (instance: Entry) => findUse(file, instance)?.State !== "left out";
 			return {
-				...{ id, name: `${file.Destination} on ${tool.Node}`, state: file.State, isToolReady: tool.Ready },
-				isUser: findUse(file, { ...entry, Checks: [] })?.State !== "left out",
+				...{ id, name: `${file.Destination} on ${tool.Node}`, state: file.State },
+				isToolReady: tool.Files.every(({ State }) => State === "rendered"),
+				// Maintenance cannot take an instance out of a file that lists all of them, as for monitoring.
+				isUser: selects({ ...entry, Checks: [] }) && !selects(drained),
 				...(use?.State === "left out" && { leftOut: use.Reason }),
 				changedAt: file.ChangedAt,
-				...findIndexes(changes, file, files.length === 1),
+				...findIndexes(changes, file, files.length === 1, tool.Ready),
 			};
 		});
 	});
 }
 
 /** A change through HAProxy's socket names only its backend, so its file is known only if there is no other. */
-function findIndexes(changes: readonly ToolChange[], { Destination }: ToolFile, isOnlyFile: boolean) {
+function findIndexes(changes: readonly ToolChange[], { Destination }: ToolFile, isOnlyFile: boolean, isReady: boolean) {
 	const latest = (some: readonly ToolChange[]) => Math.max(0, ...some.map(({ Index }) => Index));
 	const hasStep = (name: string) => (change: ToolChange) => change.Steps.some(({ Name }) => Name === name);
 
 	const own = changes.filter(({ Target }) => Target === Destination);
 	const applied = changes.filter(hasStep("runtime"));
 	const isBackend = applied.length > 0 && (isOnlyFile || own.length === 0);
-	if (isBackend) return { writtenIndex: 0, loadedIndex: latest(applied) };
+	// Without the socket, a reload loads the servers. The tool is not ready while HAProxy lacks them.
+	if (isBackend) return { loadedIndex: latest(applied), isToolReady: isReady };
 	if (own.length === 0) return { loadedIndex: 0 };
 
-	const loaded = own.filter((change) => hasStep("command")(change) || change.Since === change.Index);
-	return { writtenIndex: latest(own), loadedIndex: latest(loaded) };
+	// A rendering that has changed nothing is loaded only if the write before it is.
+	const writes = own.filter(({ Since, Index }) => Since !== Index);
+	const loaded = writes.filter(hasStep("command"));
+	return { writtenIndex: latest(own), loadedIndex: latest(latest(loaded) === latest(writes) ? own : loaded) };
 }
 
 /**

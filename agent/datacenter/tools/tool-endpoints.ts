@@ -4,7 +4,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { isLoopbackIp } from "../../../lib/net/loopback.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Consumer, Tool, Trace, Use } from "../../../protocol/api/index.ts";
+import type { Consumer, Tool, ToolChange, Trace, Use } from "../../../protocol/api/index.ts";
 import type { ReadOptions, Result, Server, ToolEndpoints } from "../../endpoints/index.ts";
 import {
 	type ChangeRecord,
@@ -233,7 +233,16 @@ function writesFiles({ Files, Routes }: Tool): boolean {
 }
 
 function listTools({ Node, Tools }: ToolReport): readonly Tool[] {
-	return Tools.map(({ Changes: _, ...tool }) => ({ ...tool, Node }));
+	return Tools.map(({ Changes = [], ...tool }) => {
+		const latest = writesFiles(tool) ? findLatestChanges(Changes) : [];
+		return { ...tool, Node, ...(latest.length > 0 && { Changes: latest }) };
+	});
+}
+
+/** `disco deploy` needs the last change of each service in each file, and the last one that has left the file alone. */
+function findLatestChanges(changes: readonly ToolChange[]): readonly ToolChange[] {
+	const toKey = ({ Service, Target, Since, Index }: ToolChange) => JSON.stringify([Service, Target, Since === Index]);
+	return [...new Map(changes.map((each) => [toKey(each), each])).values()];
 }
 
 function listChanges({ Node, Tools }: ToolReport): readonly ReportedChange[] {

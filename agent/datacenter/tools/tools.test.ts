@@ -149,6 +149,14 @@ it("shows the service at a client's address, and the files that a tool makes fro
 	expect((await endpoints.tools.consumers({ Kind: "service", Name: "web" }, read)).value).toEqual([]);
 });
 
+it("lists the latest changes of a tool's files, by which disco deploy knows what they have loaded", async () => {
+	const { endpoints } = await startServer();
+	const change = (Since: number, Index: number) => ({ Service: "web", Target: "/etc/a", Since, Index, Steps: [] });
+	const Tools = [{ ...tool, Changes: [change(1, 2), change(3, 3), change(3, 4), change(5, 5)] }];
+	await endpoints.tools.report("n1", JSON.stringify({ Node: "n1", Clients: [], Tools }), write);
+	expect((await endpoints.tools.list(read)).value[0]?.Changes).toMatchObject([change(3, 4), change(5, 5)]);
+});
+
 it("calls the files of a lost agent's tool unknown, until that agent is back or has left", async () => {
 	const { endpoints, clock } = await startServer();
 	const gossip = (status: "passing" | "critical") =>

@@ -63,7 +63,7 @@ function withReadableContainers(requester: Requester, tool: Tool): Tool {
 }
 
 /** Keeps only the states of a tool's files, because the other fields contain key names and possibly values. */
-function withoutFileDetails(tool: Tool): Tool {
+function withoutFileDetails({ Changes: _, ...tool }: Tool): Tool {
 	const blank = { Name: "", Destination: "", WaitsFor: [], Uses: [], ChangedAt: "", Cause: "", Error: "", Diff: "" };
 	return {
 		...tool,
