@@ -60,7 +60,10 @@ export async function startMachine() {
 	await edge.docker("start", "shop-1", "shop-2", "idle");
 
 	const env = { XDG_CONFIG_HOME: dir, NGINX_LISTEN: "127.0.0.1:8081" };
-	await succeed("sh", ["-c", "docker run --rm --log-driver none disco-edge tools | tar -x"], { cwd: dir });
+	await succeed("sh", ["-c", "docker run --rm --log-driver none disco-edge tools | tar -x"], {
+		cwd: dir,
+		timeoutMs: 300_000,
+	});
 	await eventually("the login works", () => succeed(join(dir, "bin/disco"), ["login", "-docker"], { env }), 60_000);
 
 	const startTemplate = (proxy: string, file: string) => {
