@@ -36,7 +36,7 @@ interface Settings {
 	readonly haproxies: HaproxyProcesses;
 	/** Supplies the list of local containers to the balancer. */
 	readonly containers: ContainerFeed;
-	/** Keeps HAProxy from serving outdated routes for long while the balancer is down or hangs. */
+	/** Keeps HAProxy from sending requests to stopped containers while the balancer is down or busy. */
 	readonly fence: Fence;
 	/**
 	 * Called when the new HAProxy is listening. Resolves with true once all previous HAProxy processes have stopped

@@ -26,7 +26,6 @@ export interface Container extends Labels {
 	readonly name: string;
 	readonly site: Site;
 	readonly address: string;
-	readonly lease: string;
 	readonly startedMs: number;
 	readonly listensFromMs: number;
 	stoppedMs: number;
@@ -49,11 +48,6 @@ export class Containers {
 		return [...this.byAddress.values()].filter((container) => container.site === site);
 	}
 
-	/** Returns the running container at which a connection to an address or a lease arrives. */
-	reachedAt(target: string): Container | undefined {
-		return this.byAddress.get(target) ?? [...this.byAddress.values()].find(({ lease }) => lease === target);
-	}
-
 	/** Starts a container. By default, it gets the next name in sequence. */
 	start(
 		site: Site,
@@ -65,10 +59,9 @@ export class Containers {
 		while (this.byAddress.has(`172.17.0.${number}`)) number++;
 
 		const address = `172.17.0.${number}`;
-		const lease = `244.0.${this.history.length >> 8}.${this.history.length & 255}`;
 		const listensFromMs = world.nowMs + world.pick([0, 0, 300, 2_500]);
 		const times = { startedMs: world.nowMs, listensFromMs, stoppedMs: Infinity };
-		const container = { name, site, address, lease, isProtected, compresses, hasApi, ...times };
+		const container = { name, site, address, isProtected, compresses, hasApi, ...times };
 		world.trace?.(`EVENT start ${JSON.stringify({ ...container, site: undefined })}`);
 
 		this.byAddress.set(address, container);
@@ -87,9 +80,9 @@ export class Containers {
 
 	/** Returns what the registrator reports. */
 	services(): readonly ContainerService[] {
-		return [...this.byAddress.values()].flatMap(({ name, site, address, lease, isProtected, compresses, hasApi }) => {
+		return [...this.byAddress.values()].flatMap(({ name, site, address, isProtected, compresses, hasApi }) => {
 			const service = (suffix: string, url: string, allows: boolean): ContainerService => ({
-				...{ id: name + suffix, name: site.name + suffix, address, lease, port: 80, status: "passing" },
+				...{ id: name + suffix, name: site.name + suffix, address, port: 80, status: "passing" },
 				meta: {
 					route: url.slice(0, -1),
 					...(allows && { route_allow: "10.0.0.0/8" }),

@@ -97,7 +97,7 @@ ${backends}`;
 	return { system: nodeHaproxySystem, client: nodeHaproxyClient, breakFile, holdRequest };
 }
 
-/** Returns every kind of command that the driver sends, including ones that HAProxy rejects. */
+/** Returns every kind of command that the driver and the fence send, including ones that HAProxy rejects. */
 function commands({ map, certificateList: list, certificates }: Paths, pem: string): readonly string[] {
 	const [a, b] = [`${certificates}/a.pem`, `${certificates}/b.pem`];
 	const set = (file: string) => `set ssl cert ${file} <<\n${pem}\n`;
@@ -111,6 +111,7 @@ function commands({ map, certificateList: list, certificates }: Paths, pem: stri
 		...["set server route_2/c weight 3", "set server route_2/c addr 127.0.0.1 port 5", "show servers state"],
 		...["del server route_2/c", "set server route_2/c state maint", "del server route_2/c"],
 		...["set server route_2/c state maint", "set server missing/c state maint"],
+		["route_2/c", "route_2/b", "missing/c", "route_2/b"].map((name) => `set server ${name} state maint`).join("; "),
 		"set server route_2/b state ready",
 		...[`add map ${map} http://blog/ route_2`, `set map ${map} http://blog/ unavailable`, `show map ${map}`],
 		...[`del map ${map} http://blog/`, `del map ${map} http://blog/`, `set map ${map} http://blog/ route_2`],
@@ -131,7 +132,9 @@ function interpretReply(command: string, reply: string): unknown {
 	if (!reply.startsWith("1\n"))
 		return [reply.split(/\s/, 3).join(" ").replace(/[.]+$/, ""), reply.includes("Success!")];
 
-	return parseServers(reply);
+	const rows = reply.split("\n").slice(2);
+	const fenceColumns = rows.map((row) => [1, 3, 4, 18].map((at) => row.split(" ")[at]));
+	return [parseServers(reply), fenceColumns];
 }
 
 /** Starts, changes, reloads and stops HAProxy, and returns all observations. */

@@ -31,10 +31,7 @@ function routeDifference({ containers }: Scene, worker: Worker, site: Site): str
 
 	for (const url of urlsOf(site)) {
 		const backend = worker.lookUp(url) ?? "";
-		const [has, wanted] = [
-			addresses(activeServers(worker, backend)),
-			addresses(running.map(({ lease }) => ({ address: lease }))),
-		];
+		const [has, wanted] = [addresses(activeServers(worker, backend)), addresses(running)];
 		if (has !== wanted) return `${url} leads to ${has} instead of ${wanted}`;
 
 		const isProtected = running.some((container) => protects(container, url));

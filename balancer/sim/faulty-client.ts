@@ -28,9 +28,9 @@ export function faultyClient(world: World, name: "process 1" | "balancer", clock
 		else if (fault === "late") world.clock.after(world.between(0, 500), deliver);
 		else deliver();
 
-		// The balancer waits this long for a reply.
-		if (fault && name === "balancer") world.disturb(10_000);
+		const faultEnded = fault && world.faultBegins(name === "process 1");
 		return () => {
+			if (isOpen) faultEnded?.();
 			isOpen = false;
 		};
 	};

@@ -19,6 +19,8 @@ export class World {
 	faultRate = 0;
 	/** HAProxy rejects every file until this time. */
 	refusesUntilMs = 0;
+	/** How many fence commands are waiting for a reply that never comes, and when the last one ended. */
+	readonly #silences = { open: 0, endedMs: 0 };
 	/** A failure keeps the balancer from doing its job until this time. */
 	disturbedUntilMs = 0;
 	/** The first broken invariant. */
@@ -76,6 +78,24 @@ export class World {
 
 	disturb(forMs: number): void {
 		this.disturbedUntilMs = Math.max(this.disturbedUntilMs, this.nowMs + forMs);
+	}
+
+	/** Records a faulty reply. Returns the function to call when its client has given up on it. */
+	faultBegins(isForFence: boolean): () => void {
+		// The balancer waits this long for a reply.
+		if (!isForFence) this.disturb(10_000);
+		else this.#silences.open++;
+
+		return () => {
+			if (!isForFence) return;
+			this.#silences.open--;
+			this.#silences.endedMs = this.nowMs;
+		};
+	}
+
+	/** The time until which faulty replies have kept PID 1 from changing HAProxy. */
+	get silentUntilMs(): number {
+		return this.#silences.open > 0 ? this.nowMs : this.#silences.endedMs;
 	}
 
 	excuse(excuse: Excuse, violation: string): void {

@@ -26,8 +26,6 @@ export interface MachineState {
 	readonly nginxProxyFiles: NginxProxyFiles;
 	/** Set while disco-edge leaves the ports for HTTP and HTTPS alone. */
 	readonly hasClosedWebPorts?: true;
-	/** Set if this machine's containers have leases, so that a repeated connection attempt cannot reach another one. */
-	readonly hasLeases?: true;
 }
 
 interface Dependencies {

@@ -43,6 +43,17 @@ it.each([
 	expect(() => parseSessions(dump).map(readFields)).toThrow(expect.objectContaining({ code: "HAPROXY_ANSWER" }));
 });
 
+it.each([
+	["<NEVER>", true],
+	["1m5s", true],
+	["1s", true],
+	["0s", false],
+	["<PAST>", false],
+])("an attempt that expires in %s can last another second: %s", (time, expected) => {
+	const [session] = parseSessions(readDump("3.2").replace("conn_exp=<NEVER>", `conn_exp=${time}`));
+	expect(session?.canConnectForASecond).toBe(expected);
+});
+
 it("fails for a reply that is not a dump, but not for an empty one", () => {
 	expect(() => parseSessions("Permission denied\n\n")).toThrow(expect.objectContaining({ code: "HAPROXY_ANSWER" }));
 	expect(parseSessions("\n")).toEqual([]);

@@ -84,8 +84,6 @@ export interface LocalContainers {
 	readonly existing?: readonly string[] | undefined;
 	/** The address to which `host-gateway` resolves in containers. */
 	readonly gateway?: string | undefined;
-	/** Whether the containers on this machine's bridges have leases. */
-	readonly hasLeases?: boolean;
 }
 
 /**

@@ -35,6 +35,10 @@ test.each([
 		},
 		{ kind: "replace", containerId: "0123456789ab" },
 	],
+	[
+		{ Type: "network", Action: "connect", Actor: { ID: "bridge", Attributes: { container: "abc" } } },
+		{ kind: "attach", containerId: "abc" },
+	],
 ])("%j", (event, expected) => {
 	expect(parseEvent(JSON.stringify(event))).toMatchObject(expected);
 });

@@ -66,7 +66,7 @@ function exists({ name, index }: Device): boolean {
 	return readDevice(name)?.index === index;
 }
 
-/** The metric of a lease's route is its container's address, so the table can be derived from the routes. */
+/** The metric of a lease's route is its container's address, so the routes are all that is needed to write the table. */
 const toMetric = (address: string) => Buffer.from(address.split(".").map(Number)).readUInt32BE();
 const toAddress = (metric: number) => [24, 16, 8, 0].map((shift) => (metric >>> shift) & 255).join(".");
 
@@ -115,14 +115,10 @@ function isUp({ name }: Device): boolean {
 	}
 }
 
-/** Returns whether this process has the capability NET_ADMIN. */
-export function mayChangeNetwork(): boolean {
-	const [, effective = "0"] = /^CapEff:\s*(\w+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
-	return (BigInt(`0x${effective}`) & netAdmin) !== 0n;
-}
-
 async function runNft(script: string): Promise<void> {
-	if (!mayChangeNetwork()) throw new DiscoError("LEASES_NOT_PERMITTED", "the capability NET_ADMIN is missing");
+	const [, effective = "0"] = /^CapEff:\s*(\w+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
+	if ((BigInt(`0x${effective}`) & netAdmin) === 0n)
+		throw new DiscoError("LEASES_NOT_PERMITTED", "the capability NET_ADMIN is missing");
 
 	// nft reads a script from a pipe, but refuses the socket that Node would give it.
 	await run("sh", ["-c", "cat | nft -f -"], script, "nft");

@@ -15,6 +15,10 @@ export const knownIssues = {
 /** The limits that tests tolerate. Each text is a part of the page that describes the limit. */
 export const documentedLimits = {
 	"lost machine": { page: "docs/reference/networking.md", text: "Requests to a machine that was just lost fail" },
+	"unresponsive HAProxy": {
+		page: "docs/reference/registrator.md",
+		text: "While HAProxy does not reply there, a stopped container's address stays in use",
+	},
 	"broken page": { page: "docs/reference/deploy.md", text: "If a version's probe works but another page is broken" },
 	"held under other rules": { page: "docs/reference/balancer.md", text: "cannot be redirected, and fail" },
 	"old nginx": {
