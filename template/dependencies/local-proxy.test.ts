@@ -11,10 +11,15 @@ test.each([
 	["haproxy", "haproxy\0-D\0-f\0haproxy.cfg\0", "/srv/a b", ["/srv/a b/haproxy.cfg"]],
 	["haproxy", "haproxy\0-f\0haproxy.cfg\0-p\0/srv/haproxy.pid\0", undefined, ["/srv/haproxy.cfg"]],
 	["haproxy", "haproxy\0-c\0-f\0/srv/haproxy.cfg\0", "/", []],
-	["nginx", "nginx: master process nginx -p /srv/ -c nginx.conf.main -g pid a;", undefined, ["/srv"]],
-	["nginx", "nginx: master process nginx -c /srv/conf/nginx.conf", "/", ["/srv/conf"]],
+	["nginx", "nginx: master process nginx -p /srv/ -c nginx.conf.main -g pid a;", undefined, ["/srv/nginx.conf.main"]],
+	["nginx", "nginx: master process nginx -c /srv/conf/nginx.conf", "/", ["/srv/conf/nginx.conf"]],
 	["nginx", "nginx: master process nginx -c nginx.conf", undefined, []],
-	["nginx", "nginx: master process /usr/sbin/nginx -g daemon on;", "/", expect.arrayContaining(["/etc/nginx"])],
+	[
+		"nginx",
+		"nginx: master process /usr/sbin/nginx -g daemon on;",
+		"/",
+		expect.arrayContaining(["/etc/nginx/nginx.conf"]),
+	],
 	["nginx", "nginx: worker process", "/", []],
 	["nginx", "nginx\0-t\0-c\0/srv/nginx.conf\0", "/", []],
 ] as const)("finds the configuration of %s in %j", (kind, commandLine, directory, paths) => {

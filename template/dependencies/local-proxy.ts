@@ -1,14 +1,15 @@
-import { readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { pause } from "../../lib/env/index.ts";
 import { findNetworkNumber, readFromProc } from "../../lib/node/network-namespace.ts";
 import type { Dependency } from "./dependency.ts";
+import { findRealPath, isReadByNginx } from "./nginx-includes.ts";
 
 export type ProxyKind = "haproxy" | "nginx";
 
 /** A proxy usually starts just after its first file. So the pauses are a quarter of the time since the first search. */
 const pauseMs = { min: 100, max: 60_000 };
-const nginxDirectories = ["/etc/nginx", "/usr/local/nginx/conf", "/usr/local/etc/nginx"];
+const nginxFiles = ["/etc/nginx/nginx.conf", "/usr/local/nginx/conf/nginx.conf", "/usr/local/etc/nginx/nginx.conf"];
 
 /**
  * Reads whether a proxy in this process's network reads the file `destination`. Only such a proxy can use leases. The
@@ -47,19 +48,11 @@ function hasLocalProxy(kind: ProxyKind, destination: string): boolean {
 
 		const directory = readFromProc(() => readlinkSync(`/proc/${pid}/cwd`));
 		const paths = listConfigPaths(kind, read("cmdline"), directory);
-		// A directory can also have a link to the file.
-		const candidates = paths.flatMap((path) => [path, join(path, basename(file))]).map(findRealPath);
-		return candidates.some((path) => path === file || (path !== undefined && file.startsWith(`${path}/`)));
-	});
-}
+		if (kind === "nginx") return paths.some((main) => isReadByNginx(file, main));
 
-function findRealPath(path: string): string | undefined {
-	try {
-		return realpathSync(path);
-	} catch {
-		// A path that cannot be followed is no evidence that the proxy reads our file.
-		return undefined;
-	}
+		// A directory can also have a link to the file.
+		return paths.flatMap((path) => [path, join(path, basename(file))]).some((path) => findRealPath(path) === file);
+	});
 }
 
 /** Returns the files and directories from which a process reads its configuration, according to its command line. */
@@ -83,6 +76,6 @@ export function listConfigPaths(
 
 	if (!commandLine.startsWith("nginx: master")) return [];
 	const [main] = valuesOf("-c");
-	if (main === undefined) return prefix === undefined ? nginxDirectories : absolute(prefix, directory);
-	return absolute(main, prefix ?? directory).map((path) => dirname(path));
+	if (main === undefined && prefix === undefined) return nginxFiles;
+	return absolute(main ?? "conf/nginx.conf", prefix ?? directory);
 }
