@@ -66,7 +66,7 @@ function exists({ name, index }: Device): boolean {
 	return readDevice(name)?.index === index;
 }
 
-/** The metric of a lease's route is its container's address, so the routes are all that is needed to write the table. */
+/** The metric of a lease's route is its container's address, so the table can be derived from the routes. */
 const toMetric = (address: string) => Buffer.from(address.split(".").map(Number)).readUInt32BE();
 const toAddress = (metric: number) => [24, 16, 8, 0].map((shift) => (metric >>> shift) & 255).join(".");
 
