@@ -285,3 +285,25 @@ it("warns about a tool without a token only while it fails to get ready", () => 
 	list.recordAnnouncement({ ...base, ID: "9", Summary: "restarted" }, "127.0.0.1", "owner");
 	expect(list.current().map(({ Summary }) => Summary)).toEqual(["restarted"]);
 });
+
+it("warns throughout a slow crash loop, until a run has lasted twice as long", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1", base.Host);
+	/** Returns the number of warnings in each second of a run. */
+	function run(ID: string, seconds: number, fails: boolean) {
+		const announce = (more = {}) => list.recordAnnouncement({ ...base, ...template, ID, ...more }, "127.0.0.1", "");
+		const warnings = Array.from({ length: seconds }, () => {
+			announce();
+			clock.advance(1_000);
+			return list.current().filter(({ Ready }) => !Ready).length;
+		});
+		if (fails) announce({ HasExited: true, Ready: false });
+		return warnings.join("");
+	}
+
+	const loop = [run("1", 4, true), run("2", 4, true), run("3", 4, true), run("4", 10, false)];
+	expect(loop).toEqual(["0000", "1111", "1111", "1111111000"]);
+
+	run("4", 300, true);
+	expect(run("5", 2, false)).toBe("00");
+});
