@@ -36,6 +36,15 @@ const join = (path, name) => Buffer.concat([path, Buffer.from("/"), name]);
 const [directories, changed, made] = [[], [], []];
 const requireTime = () => performance.now() > Number(limit) && process.exit(1);
 
+// A running program may remove a file or a directory at any time.
+function unlessRemoved(step) {
+	try {
+		return step();
+	} catch (error) {
+		if (error.code !== "ENOENT") throw error;
+	}
+}
+
 function visit(from, to, parent) {
 	requireTime();
 	const stat = fs.lstatSync(from, { throwIfNoEntry: false });
@@ -46,7 +55,8 @@ function visit(from, to, parent) {
 
 for (let at = 0; at < mounts.length; at += 2) visit(Buffer.from(mounts[at]), Buffer.from(root + mounts[at + 1]));
 for (const parent of directories) {
-	const directory = fs.opendirSync(parent.from, { encoding: "buffer", bufferSize: 1024 });
+	const directory = unlessRemoved(() => fs.opendirSync(parent.from, { encoding: "buffer", bufferSize: 1024 }));
+	if (!directory) continue;
 	for (let child; (child = directory.readSync()); ) visit(join(parent.from, child.name), join(parent.to, child.name), parent);
 	directory.closeSync();
 }
@@ -73,11 +83,11 @@ try {
 		fs.mkdirSync(entry.to.subarray(0, entry.to.lastIndexOf("/")), { recursive: true });
 		for (let each = entry.parent; each && !each.isMade; each = each.parent) made.push(Object.assign(each, { isMade: true }));
 
-		// A running program may have removed the file since.
-		if (!fs.lstatSync(entry.from, { throwIfNoEntry: false })) continue;
-		if (entry.stat.isSymbolicLink()) fs.symlinkSync(fs.readlinkSync(entry.from, "buffer"), entry.to);
-		else fs.copyFileSync(entry.from, entry.to, fs.constants.COPYFILE_FICLONE);
-		finish(entry);
+		unlessRemoved(() => {
+			if (entry.stat.isSymbolicLink()) fs.symlinkSync(fs.readlinkSync(entry.from, "buffer"), entry.to);
+			else fs.copyFileSync(entry.from, entry.to, fs.constants.COPYFILE_FICLONE);
+			finish(entry);
+		});
 	}
 	for (const directory of made) finish(directory);
 } catch (error) {
