@@ -68,7 +68,7 @@ export async function announceRefusedStart(start: RefusedStart, openClient: Open
 
 /** Returns whether a command line that cannot be parsed seems to choose another agent, or to want no reports. */
 export function mayAvoidDefaultAgent(args: readonly string[]): boolean {
-	return args.some((word) => /^--?(once|dry|compat|announce|consul-addr|etcd[\w-]*)(=|$)/.test(word));
+	return args.some((word) => /^--?(once|dry|compat|announce(?!=(?!off))|consul-addr|etcd[\w-]*)(=|$)/.test(word));
 }
 
 /** Returns whether systemd has started this very process. */
