@@ -56,9 +56,15 @@ it("a written file is behind while another file holds the reload back, but not f
 	]);
 });
 
-it("a file that lists instances in maintenance too is no user", () => {
+it("a file is no user if all of its queries list instances in maintenance too", () => {
 	const targets = file("/a", { Uses: [{ Kind: "service", Name: "api", Statuses: "any" }] });
-	expect(read([targets, file("/b")])).toMatchObject([{ isUser: false }, { isUser: true }]);
+	const both = file("/b", { Uses: [...targets.Uses, ...file("").Uses] });
+	expect(read([targets, both])).toMatchObject([{ isUser: false }, { isUser: true }]);
+});
+
+it("a command confirms nothing while the proxy is seen to serve something else", () => {
+	const readings = read([file("/a", { HasProxyProblem: true })], [change("/a", 1, 5, "render", "command")]);
+	expect(readings.map((each) => findProgress(each, 5, "then"))).toEqual(["behind"]);
 });
 
 it("neither a balancer nor a file that selects another tag is a user", () => {

@@ -24,6 +24,7 @@ export interface FileReading {
 	readonly state: ToolFile["State"];
 	/** Whether nothing in the tool holds a reload back. A warning, such as of another service's empty list, does not. */
 	readonly isToolReady: boolean;
+	readonly hasProxyProblem?: boolean;
 	/** Whether the file selects the instance while that is passing, and not in maintenance. */
 	readonly isUser: boolean;
 	/** Why the file leaves the instance out, even without the maintenance of a deployment. */
@@ -90,30 +91,36 @@ export function readFiles(tools: readonly Tool[], entry: Entry): readonly FileRe
 
 		return files.map((file) => {
 			const use = findUse(file, withoutDrain);
-			const selects = (instance: Entry) => findUse(file, instance)?.State !== "left out";
+			// Maintenance cannot take an instance out of a query that lists all of them, as for monitoring.
+			const followsMaintenance = (query: ToolFile["Uses"][number]) => {
+				const [passing, away] = [{ ...entry, Checks: [] }, drained].map((each) =>
+					findUse({ ...file, Uses: [query] }, each),
+				);
+				return passing?.State !== "left out" && away?.State === "left out";
+			};
 			return {
 				...{ id, name: `${file.Destination} on ${tool.Node}`, state: file.State },
 				isToolReady: tool.Files.every(({ State }) => State === "rendered"),
-				// Maintenance cannot take an instance out of a file that lists all of them, as for monitoring.
-				isUser: selects({ ...entry, Checks: [] }) && !selects(drained),
+				...(file.HasProxyProblem && { hasProxyProblem: true }),
+				isUser: file.Uses.some(followsMaintenance),
 				...(use?.State === "left out" && { leftOut: use.Reason }),
 				changedAt: file.ChangedAt,
-				...findIndexes(changes, file, files.length === 1, tool.Ready),
+				...findIndexes(changes, file, files.length === 1),
 			};
 		});
 	});
 }
 
 /** A change through HAProxy's socket names only its backend, so its file is known only if there is no other. */
-function findIndexes(changes: readonly ToolChange[], { Destination }: ToolFile, isOnlyFile: boolean, isReady: boolean) {
+function findIndexes(changes: readonly ToolChange[], { Destination }: ToolFile, isOnlyFile: boolean) {
 	const latest = (some: readonly ToolChange[]) => Math.max(0, ...some.map(({ Index }) => Index));
 	const hasStep = (name: string) => (change: ToolChange) => change.Steps.some(({ Name }) => Name === name);
 
 	const own = changes.filter(({ Target }) => Target === Destination);
 	const applied = changes.filter(hasStep("runtime"));
 	const isBackend = applied.length > 0 && (isOnlyFile || own.length === 0);
-	// Without the socket, a reload loads the servers. The tool is not ready while HAProxy lacks them.
-	if (isBackend) return { loadedIndex: latest(applied), isToolReady: isReady };
+	// Without the socket, a reload loads the servers, and only the time of the file shows that.
+	if (isBackend) return { loadedIndex: latest(applied) };
 	if (own.length === 0) return { loadedIndex: 0 };
 
 	// A rendering that has changed nothing is loaded only if the write before it is.
@@ -131,7 +138,7 @@ export function findProgress(
 	index: number,
 	changedAt: string | undefined,
 ): "behind" | "written" | "loaded" {
-	if (reading.state !== "rendered") return "behind";
+	if (reading.state !== "rendered" || reading.hasProxyProblem) return "behind";
 	if (reading.loadedIndex >= index) return "loaded";
 
 	const { writtenIndex, isToolReady } = reading;
@@ -148,6 +155,7 @@ const stateTexts = {
 
 /** Says why a file has not confirmed a change. A file without a reading has lost its tool. */
 export function explainLag(reading: FileReading | undefined): string {
+	if (reading?.hasProxyProblem) return "its proxy is down, or serves something else; run disco status";
 	return reading === undefined
 		? "it no longer reads the service, or its disco-template is gone"
 		: stateTexts[reading.state];

@@ -65,6 +65,8 @@ export interface ToolFile {
 	readonly State: "rendered" | "waiting" | "failed" | "stale";
 	/** Set together with `stale` if the tool's reports no longer arrive, so that the real state is unknown. */
 	readonly IsUnknown?: boolean;
+	/** Set if a proxy of this tool is down, or is seen to serve something else than its file. */
+	readonly HasProxyProblem?: boolean;
 	/** The data that is still missing, each with the reason. */
 	readonly WaitsFor: readonly string[];
 	readonly Uses: readonly Use[];

@@ -93,6 +93,7 @@ const fileBody = objectOf(
 		LeftOut: listOf(objectOf({ Node: text, ID: text, Reason: text }, { ignoreUnknown: true })),
 		NamesServices: boolean,
 		IsUnknown: boolean,
+		HasProxyProblem: boolean,
 		ChangedAt: text,
 		Cause: text,
 		Error: text,
@@ -271,6 +272,7 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 			Destination: truncateText(each.Destination),
 			State: toFileState(each.State),
 			...(each.IsUnknown && { IsUnknown: true }),
+			...(each.HasProxyProblem && { HasProxyProblem: true }),
 			WaitsFor: (each.WaitsFor ?? []).map(truncateText),
 			Uses: (each.Uses ?? []).map(toUse),
 			...(each.LeftOut && {
