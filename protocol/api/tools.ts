@@ -183,7 +183,9 @@ export interface Announcement {
 	readonly Containers?: readonly ComposeContainer[];
 	/** A promise that the tool announces itself without this field before it stops on purpose. */
 	readonly SaysGoodbye?: boolean;
-	/** The paths of the tool's configuration files, by which the agent recognizes its successor. */
+	/** Replaces `SaysGoodbye` if the tool stops for a restart. The agent then misses it unless a successor comes. */
+	readonly IsRestarting?: boolean;
+	/** The tool's systemd unit or the paths of its configuration files, by which the agent recognizes its successor. */
 	readonly Configuration?: string;
 	/** The tool exits because of the failure in `Summary`. The agent keeps that as a warning until a successor runs. */
 	readonly HasExited?: boolean;
@@ -223,7 +225,7 @@ export interface ReceivedAnnouncement extends Omit<Announcement, "Problems"> {
 export interface Tool
 	extends Omit<
 		ReceivedAnnouncement,
-		"Clock" | "ValidMs" | "Updates" | "Kept" | "SaysGoodbye" | "Configuration" | "HasExited"
+		"Clock" | "ValidMs" | "Updates" | "Kept" | "SaysGoodbye" | "IsRestarting" | "Configuration" | "HasExited"
 	> {
 	/** The node whose agent the tool uses. */
 	readonly Node: string;

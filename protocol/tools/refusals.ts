@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Announcement } from "../api/index.ts";
+import { findOwnUnit, isSystemdUnit } from "./own-unit.ts";
 
 // Tells the agent that a tool has refused its configuration or a template, or that its program has failed. Otherwise
 // only the tool's log would show it.
@@ -15,6 +16,8 @@ const placePattern = /(?:^|\s)([^\s:"]+):(?: parse: template: :)?(\d+):/;
 
 /** Returns the `Configuration` of a tool's announcements. */
 export function identifyConfiguration(paths: readonly string[]): string | undefined {
+	const unit = findOwnUnit();
+	if (unit !== undefined) return `${unit} of user ${process.getuid?.()}`;
 	return paths.length === 0 ? undefined : paths.map((path) => resolve(path)).join(", ");
 }
 
@@ -69,11 +72,6 @@ export async function announceRefusedStart(start: RefusedStart, openClient: Open
 /** Returns whether a command line that cannot be parsed seems to choose another agent, or to want no reports. */
 export function mayAvoidDefaultAgent(args: readonly string[]): boolean {
 	return args.some((word) => /^--?(once|dry|compat|announce(?!=(?!off))|consul-addr|etcd[\w-]*)(=|$)/.test(word));
-}
-
-/** Returns whether systemd has started this very process. */
-function isSystemdUnit(): boolean {
-	return process.env["SYSTEMD_EXEC_PID"] === String(process.pid);
 }
 
 /** Leaves a warning about a tool that exits because of a failure, unless that is shown in a terminal. Never fails. */

@@ -307,3 +307,16 @@ it("warns throughout a slow crash loop, until a run has lasted twice as long", (
 	run("4", 300, true);
 	expect(run("5", 2, false)).toBe("00");
 });
+
+it("misses a tool that stops for a restart only if its unit does not come back", () => {
+	const unit = { ...template, Name: "disco-env", Files: [], Configuration: "api.service" };
+	const [failed, restarted] = [reported(unit), reported(unit)];
+	for (const { announce, after } of [failed, restarted]) {
+		announce({ SaysGoodbye: false, IsRestarting: true });
+		expect([after(6_000), after(40_000)]).toEqual([[], []]);
+	}
+	expect(failed.after(6_000)).toEqual(["tool"]);
+
+	restarted.announce({ ID: "8", Files: [{ Name: "environment of another program" }], SaysGoodbye: false });
+	expect([restarted.after(0), restarted.after(6_000)]).toEqual([["tool"], []]);
+});
