@@ -155,7 +155,8 @@ const stateTexts = {
 
 /** Says why a file has not confirmed a change. A file without a reading has lost its tool. */
 export function explainLag(reading: FileReading | undefined): string {
-	if (reading?.hasProxyProblem) return "its proxy is down, or serves something else; run disco status";
+	if (reading?.hasProxyProblem && reading.state === "rendered")
+		return "its proxy is down, or serves something else; run disco status";
 	return reading === undefined
 		? "it no longer reads the service, or its disco-template is gone"
 		: stateTexts[reading.state];

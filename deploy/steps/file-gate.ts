@@ -210,7 +210,8 @@ export async function requireCurrentFiles(target: Target, context: Context): Pro
 	const ids = instancesOf(containers, await host.agent.instances()).map(({ id }) => id);
 	for await (const elapsedMs of pollTicks(context)) {
 		const lagging = (await host.agent.files(ids)).readings.find(
-			({ isUser, state }) => isUser && (action === "stop-first" ? state !== "rendered" : state === "stale"),
+			({ isUser, state, hasProxyProblem }) =>
+				isUser && (action === "stop-first" ? state !== "rendered" || hasProxyProblem : state === "stale"),
 		);
 		if (lagging === undefined) return;
 

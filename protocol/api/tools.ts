@@ -65,7 +65,7 @@ export interface ToolFile {
 	readonly State: "rendered" | "waiting" | "failed" | "stale";
 	/** Set together with `stale` if the tool's reports no longer arrive, so that the real state is unknown. */
 	readonly IsUnknown?: boolean;
-	/** Set if a proxy of this tool is down, or is seen to serve something else than its file. */
+	/** Set if the file's proxy is down, or is seen to serve something else. */
 	readonly HasProxyProblem?: boolean;
 	/** The data that is still missing, each with the reason. */
 	readonly WaitsFor: readonly string[];
@@ -185,7 +185,7 @@ export interface Announcement {
 	readonly SaysGoodbye?: boolean;
 	/** Replaces `SaysGoodbye` if the tool stops for a restart. The agent then misses it unless a successor comes. */
 	readonly IsRestarting?: boolean;
-	/** The tool's systemd unit or the paths of its configuration files, by which the agent recognizes its successor. */
+	/** One line each for the tool's systemd unit and its configuration files. A successor shares one of the lines. */
 	readonly Configuration?: string;
 	/** The tool exits because of the failure in `Summary`. The agent keeps that as a warning until a successor runs. */
 	readonly HasExited?: boolean;

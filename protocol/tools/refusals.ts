@@ -17,8 +17,8 @@ const placePattern = /(?:^|\s)([^\s:"]+):(?: parse: template: :)?(\d+):/;
 /** Returns the `Configuration` of a tool's announcements. */
 export function identifyConfiguration(paths: readonly string[]): string | undefined {
 	const unit = findOwnUnit();
-	if (unit !== undefined) return `${unit} of user ${process.getuid?.()}`;
-	return paths.length === 0 ? undefined : paths.map((path) => resolve(path)).join(", ");
+	const lines = [unit && `${unit} of user ${process.getuid?.()}`, paths.map((path) => resolve(path)).join(", ")];
+	return lines.filter(Boolean).join("\n") || undefined;
 }
 
 /** Returns the kind of an error and its place. The rest of its message may quote a secret. */

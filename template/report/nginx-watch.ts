@@ -15,6 +15,8 @@ export interface NginxWatch {
 	look(): void;
 	/** Returns a message if an nginx that was found has stopped without a successor, or loads another file. */
 	problem(): string | undefined;
+	/** Returns whether that holds for the nginx of this destination. */
+	affects(destination: string): boolean;
 }
 
 /** An nginx is missed only after it has been seen, because its pid file may belong to another container. */
@@ -55,6 +57,11 @@ export function createNginxWatch(destinations: readonly string[]): NginxWatch {
 
 			const [target, link] = [...links].find(([each, path]) => leadsElsewhere(path, each)) ?? [];
 			return link && `nginx loads ${link}, which no longer leads to ${target}; restore the link, and reload nginx`;
+		},
+		affects(destination) {
+			const file = findMainFile(destination) ?? "";
+			const link = links.get(file);
+			return (masters.has(file) && !isMaster(masters.get(file))) || (link !== undefined && leadsElsewhere(link, file));
 		},
 	};
 }

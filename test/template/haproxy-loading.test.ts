@@ -82,6 +82,8 @@ test("an HAProxy that loads a copy is ready only if the command updates that cop
 	tool.child.kill("SIGHUP");
 	const summaries = async () => (await agent.client.consumers.tools()).map(({ Summary }) => Summary).join();
 	await eventually("the warning", async () => (await summaries()).includes(site.path("copy.cfg")));
+	const warned = (await agent.client.consumers.tools()).find(({ Summary }) => Summary.includes(site.path("copy.cfg")));
+	expect(warned?.Files).toMatchObject([{ HasProxyProblem: true }]);
 	await site.isReady(false);
 
 	setReload("cp haproxy.cfg copy.cfg");

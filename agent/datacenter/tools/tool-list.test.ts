@@ -317,6 +317,11 @@ it("misses a tool that stops for a restart only if its unit does not come back",
 	}
 	expect(failed.after(6_000)).toEqual(["tool"]);
 
-	restarted.announce({ ID: "8", Files: [{ Name: "environment of another program" }], SaysGoodbye: false });
+	restarted.announce({
+		ID: "8",
+		Configuration: "api.service\n/etc/api.hcl",
+		Files: [{ Name: "environment of another program" }],
+		SaysGoodbye: false,
+	});
 	expect([restarted.after(0), restarted.after(6_000)]).toEqual([["tool"], []]);
 });
