@@ -35,6 +35,8 @@ it("waits for a variable, and follows it and the lists", async () => {
 		await write("var/app", { Items: { color } });
 		await shows("out", `${color} [app] false [password user] 0 0`);
 	}
+	// Otherwise, it can write its file again while the directory is being removed.
+	await program.stop("SIGKILL");
 });
 
 it("hides the values of variables in recordings", async () => {
