@@ -11,6 +11,10 @@ test("OK implies that the program has the current data, and disco-env catches up
 	expect(await violationsOf(1_500)).toEqual([]);
 });
 
+test("that also holds if the file is swapped while writes are retried", async () => {
+	expect(await explore(22_997)).toBeUndefined();
+});
+
 test("the simulation finds the false OK of a tool that trusts its file after a reboot", async () => {
 	expect((await violationsOf(600, { runsCommandAtStart: false })).join()).toMatch(/OK, but .*the machine reboots/);
 });

@@ -39,6 +39,8 @@ export class Updater {
 	#tried: { readonly revision: Revision; readonly failure?: Failure } | undefined;
 	/** The revision that waits, because restarts of other processes have failed. */
 	#heldBack: Revision | undefined;
+	/** When the file is compared next. Retries and changes must not postpone that. */
+	#comparesAtMs: number | undefined;
 
 	constructor(parts: UpdaterParts) {
 		this.#parts = parts;
@@ -135,8 +137,11 @@ export class Updater {
 		if (file === undefined || compat || isOnce) return awake.aborted ? undefined : void (await once(awake, "abort"));
 
 		while (!awake.aborted) {
-			await pause(comparisonIntervalMs, clock, awake);
+			this.#comparesAtMs ??= clock.monotonicMs() + comparisonIntervalMs;
+			await pause(Math.max(0, this.#comparesAtMs - clock.monotonicMs()), clock, awake);
 			if (awake.aborted) return;
+
+			this.#comparesAtMs = undefined;
 			const wasReplaced = await outputs.compare();
 			if (wasReplaced && runsCommandAtStart && onChange.kind !== "restart") return this.#applier.loadAgain();
 			if (outputs.needsRewrite) return;
