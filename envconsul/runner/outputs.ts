@@ -82,7 +82,8 @@ export class Outputs {
 	/** Looks whether somebody else has changed or deleted the file. Returns whether it was replaced and put back. */
 	async compare(): Promise<boolean> {
 		const file = this.#opened?.file;
-		if (file === undefined) return false;
+		// The failed attempts of a rewrite that is still due would look like another program that keeps changing the file.
+		if (file === undefined || this.needsRewrite) return false;
 
 		const { foreign, mayRewrite, wasReplaced = false } = await file.written.compare([file.path]);
 		const waiting = `${file.path} was changed or deleted by somebody else; it is written again once the sources can be read`;

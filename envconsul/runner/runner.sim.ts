@@ -11,8 +11,8 @@ test("OK implies that the program has the current data, and disco-env catches up
 	expect(await violationsOf(1_500)).toEqual([]);
 });
 
-test("that also holds if the file is swapped while writes are retried", async () => {
-	expect(await explore(22_997)).toBeUndefined();
+test("that also holds if the file is swapped or replaced while writes are retried", async () => {
+	expect([await explore(22_997), await explore(58_619)]).toEqual([undefined, undefined]);
 });
 
 test("the simulation finds the false OK of a tool that trusts its file after a reboot", async () => {
