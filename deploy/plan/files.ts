@@ -36,7 +36,7 @@ export interface FileReading {
 	readonly loadedIndex: number;
 }
 
-/** What the catalog says about an instance. */
+/** The state of an instance in the catalog. */
 export interface CatalogReading {
 	readonly id: string;
 	/** The index of its service's latest change. */

@@ -4,7 +4,7 @@ import { isCalledDirectly, isReplacement, isTask } from "../plan/plan.ts";
 import { findEarlierProbe } from "./direct-probes.ts";
 import type { Target } from "./target.ts";
 
-/** In a project with routes, the probes of those cover the services that nobody finds through the catalog. */
+/** In a project with routes, the routes' probes cover the services that nobody finds through the catalog. */
 export function describeUnchecked(changed: readonly Target[], hasRoutes: boolean): readonly string[] {
 	const targets = changed.filter((target) => !isTask(target) && (!hasRoutes || isCalledDirectly(target)));
 	const say = (isSelected: (target: Target) => boolean, write: (names: string) => string) => {
