@@ -127,13 +127,16 @@ describe("the UI of disco dev in Chromium", () => {
 	});
 
 	it("shows the whole cause of a failure at 1,280 pixels", async () => {
-		const Check = { HTTP: `http://${host}:10999/health`, Interval: "1s" };
+		const longestAddress = "127.250.250.250:10999";
+		const Check = { HTTP: `http://${longestAddress}/health`, Interval: "1s" };
 		await client.agent.registerService({ Name: "shop", Port: 10999, Meta: { route: "http://shop.test" }, Check });
 
 		for (const path of ["routes", "services", "services/shop", ""]) {
 			const page = await ui.open(`dc1/${path}`);
-			const cause = page.getByRole("cell", { name: `connection refused at ${host}:10999` }).first();
+			const cause = page.getByRole("cell", { name: `connection refused at ${longestAddress}` }).first();
 			await cause.waitFor();
+			// The duration is added when the history has loaded.
+			if (path === "services/shop") await cause.getByText(/ for .* min/).waitFor();
 			const isCut = await cause.evaluate((cell) =>
 				[cell, ...cell.children].some(
 					(each) => each.scrollWidth > each.clientWidth || each.scrollHeight > each.clientHeight + 1,

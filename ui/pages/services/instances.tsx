@@ -113,10 +113,10 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 				columns={[
 					{
 						label: "Instance",
-						width: "19%",
+						width: "17%",
 						cell: ({ name, state }) => <Name text={name} state={state} />,
 					},
-					{ label: "Node", width: "10%", cell: ({ node }) => <a href={linkTo("nodes", node)}>{node}</a> },
+					{ label: "Node", width: "8.5%", cell: ({ node }) => <a href={linkTo("nodes", node)}>{node}</a> },
 					{
 						label: "Address",
 						width: 156,
