@@ -4,10 +4,28 @@ import { readProcFile } from "../../lib/process/process-table.ts";
 /** How long a tool that stops waits for systemd. */
 const timeoutMs = 1_000;
 
+/** What a process can find out about the systemd unit that it runs in. */
+export interface UnitSystem {
+	readonly env: Readonly<Record<string, string | undefined>>;
+	readCgroup(): string;
+	/** Resolves with the output, or with undefined if the command has failed or taken too long. */
+	systemctl(args: readonly string[]): Promise<string | undefined>;
+}
+
+const realSystem: UnitSystem = {
+	env: process.env,
+	readCgroup: () => readProcFile("self", "cgroup"),
+	systemctl: (args) =>
+		new Promise((resolve) => {
+			execFile("systemctl", args, { timeout: timeoutMs }, (error, stdout) => resolve(error ? undefined : stdout));
+		}),
+};
+
+const findUnit = (cgroup: string) => /\/([^/\n]+\.service)$/m.exec(cgroup)?.[1];
+
 /** Returns the systemd unit whose main process this is. */
 export function findOwnUnit(): string | undefined {
-	if (!isSystemdUnit()) return undefined;
-	return /\/([^/\n]+\.service)$/m.exec(readProcFile("self", "cgroup"))?.[1];
+	return isSystemdUnit() ? findUnit(realSystem.readCgroup()) : undefined;
 }
 
 /** Returns whether systemd has started this very process. */
@@ -15,18 +33,16 @@ export function isSystemdUnit(): boolean {
 	return process.env["SYSTEMD_EXEC_PID"] === String(process.pid);
 }
 
-/** Returns true if systemd says that it is stopping this process in order to start it again. */
-export async function isUnitRestarting(): Promise<boolean> {
-	const unit = findOwnUnit();
+/**
+ * Returns true if systemd is stopping this process in order to start it again, or does not say. The process may also
+ * be the child of the unit's start script.
+ */
+export async function mayUnitRestart({ env, readCgroup, systemctl }: UnitSystem = realSystem): Promise<boolean> {
+	const unit = env["INVOCATION_ID"] === undefined ? undefined : findUnit(readCgroup());
 	if (unit === undefined) return false;
 
 	// Only a user's own systemd sets this variable.
-	const scope = process.env["MANAGERPID"] === undefined ? "--system" : "--user";
-	const args = [scope, "--no-legend", "--no-pager", "list-jobs", "--", unit];
-
-	// Without a reply, the stop counts as intended, as it does outside of systemd.
-	const jobs = await new Promise<string>((resolve) => {
-		execFile("systemctl", args, { timeout: timeoutMs }, (_, stdout) => resolve(stdout));
-	});
-	return /\s(try-)?restart\s/.test(jobs);
+	const scope = env["MANAGERPID"] === undefined ? "--system" : "--user";
+	const jobs = await systemctl([scope, "--no-legend", "--no-pager", "list-jobs", "--", unit]);
+	return jobs === undefined || /\s(try-)?restart\s/.test(jobs);
 }
