@@ -14,13 +14,15 @@ export function useDir() {
 	let dir = "";
 	const running: Background[] = [];
 
-	beforeEach(() => {
-		dir = mkdtempSync(join(tmpdir(), "disco-template-e2e-"));
+	beforeEach(({ onTestFinished }) => {
+		const created = mkdtempSync(join(tmpdir(), "disco-template-e2e-"));
+		dir = created;
+		// These handlers run in reverse order, so the test's own ones have stopped their programs by then.
+		onTestFinished(() => rmSync(created, { recursive: true, force: true }));
 	});
 
 	afterEach(async () => {
 		await Promise.all(running.splice(0).map((one) => one.stop("SIGKILL")));
-		rmSync(dir, { recursive: true, force: true });
 	});
 
 	const path = (name: string) => join(dir, name);
