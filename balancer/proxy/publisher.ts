@@ -70,6 +70,7 @@ export class RoutePublisher {
 	}
 
 	readonly #dependency: Dependency = {
+		kind: "routes",
 		id: "routes",
 		fetch: async (_context, { index, waitMs, signal }) => {
 			await this.#waiters.until(() => this.#version > index, waitMs, signal);

@@ -2,6 +2,7 @@ import { type Dependency, toFetched } from "./dependency.ts";
 
 /** Reads the root certificates of the datacenter's CA. */
 export const rootsDependency: Dependency = {
+	kind: "connect.caroots",
 	id: "connect.caroots",
 	async fetch({ client }, options) {
 		const response = await client.authority.roots(options);
@@ -13,6 +14,7 @@ export const rootsDependency: Dependency = {
 /** Reads the certificate and the key of a service, which the agent renews. */
 export function leafDependency(service: string): Dependency {
 	return {
+		kind: "connect.caleaf",
 		id: `connect.caleaf(${service})`,
 		secret: ["PrivateKeyPEM"],
 		async fetch({ client }, options) {

@@ -10,6 +10,7 @@ const pollMs = 15_000;
 export function datacentersDependency(ignoreFailing: boolean): Dependency {
 	const pollState = {};
 	return {
+		kind: "catalog.datacenters",
 		id: ignoreFailing ? "catalog.datacenters(reachable)" : "catalog.datacenters",
 		fetch: ({ client, clock }, options) =>
 			pollingFetch(clock, options, pollMs, () => listDatacenters(client, ignoreFailing, options.signal), pollState),

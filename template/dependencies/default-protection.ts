@@ -22,6 +22,7 @@ const deniedRetryMs = 60_000;
  * it must not hold up the services that have no routes.
  */
 export const defaultProtectionDependency: Dependency = {
+	kind: "routes.default-protection",
 	id: "routes.default-protection",
 	async fetch({ client, clock }, options) {
 		try {

@@ -1,6 +1,8 @@
 import type { Client } from "../../client/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { SecretRequest } from "../../lib/secrets/request.ts";
+import type { Use } from "../../protocol/api/index.ts";
+import type { DependencyKind, KindWithUse } from "./kinds.ts";
 
 /** Sends a blocking query to Nomad. The value is undefined if a variable does not exist. */
 export type NomadRead = (
@@ -44,7 +46,17 @@ export interface Fetched {
  * External data that a template uses. Dependencies with the same `id` are equal and share one watch, even across
  * templates and template languages.
  */
-export interface Dependency {
+export type Dependency = DependencyBase &
+	(
+		| { readonly kind: Exclude<DependencyKind, KindWithUse>; readonly use?: undefined }
+		| {
+				readonly kind: KindWithUse;
+				/** What the status and the web UI show that it reads. Undefined if that is in another datacenter. */
+				readonly use: Use | undefined;
+		  }
+	);
+
+interface DependencyBase {
 	/** Name in logs, which is the same as in consul-template: `health.service(api|passing)`, `kv.block(app/name)`. */
 	readonly id: string;
 	/**
@@ -57,8 +69,6 @@ export interface Dependency {
 	 * transaction.
 	 */
 	readonly key?: string;
-	/** The service's name, if the value lists the instances of a service in the agent's datacenter. */
-	readonly service?: string;
 	/** The members of the value that must never be shown, such as `Auth.ClientToken`. */
 	readonly secret?: readonly string[];
 	/** Set if the data comes from Vault. The secret is then tracked for the whole process, and `fetch` is not called. */

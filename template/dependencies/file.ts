@@ -36,6 +36,7 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 	};
 
 	return {
+		kind: "file",
 		// The sandbox is part of the id, because another template may read the same file without it.
 		id: sandbox === undefined ? `file(${path})` : `file(${path}|${sandbox})`,
 		noRetry: true,

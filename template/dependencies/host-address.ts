@@ -24,6 +24,7 @@ export function hostAddressDependency(host: string): Dependency {
 	const pollState = {};
 	const read = createHostAddressReader(host);
 	return {
+		kind: "dns.lookup",
 		id: `dns.lookup(${host})`,
 		fetch: ({ clock }, options) => pollingFetch(clock, options, pollMs, read, pollState),
 	};

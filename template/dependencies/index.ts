@@ -6,6 +6,7 @@ export { fileDependency } from "./file.ts";
 export { createHostAddressReader, hostAddressDependency } from "./host-address.ts";
 export { keyDependency, optionalKeyDependency } from "./key.ts";
 export { descendants, directChildren, keyListDependency, safeKeyListDependency } from "./key-list.ts";
+export { dependencyKinds, findKind, type KindTraits, listsAllServices } from "./kinds.ts";
 export { findLease } from "./leases.ts";
 export { localProxyDependency } from "./local-proxy.ts";
 export { nodeDependency } from "./node.ts";

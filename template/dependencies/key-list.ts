@@ -27,13 +27,15 @@ export function safeKeyListDependency(text: string, part: "children" | "descenda
 }
 
 function createKeyListDependency(
-	kind: string,
+	kind: "kv.list" | "kv.list.children" | "kv.list.descendants",
 	text: string,
 	toValue: (pairs: readonly KeyPairRecord[]) => readonly KeyPairRecord[] | undefined,
 ): Dependency {
 	const { key: prefix = "", datacenter } = matchArgument(grammar, text, "kv.list");
 	return {
+		kind,
 		id: dependencyId(kind, prefix, withPrefix("@", datacenter)),
+		use: datacenter === undefined ? { Kind: "prefix", Name: prefix } : undefined,
 		async fetch({ client }, options) {
 			const response = await client.kv.list(prefix, withDatacenter(options, datacenter));
 			return toFetched(response, toValue(response.value.map((pair) => toKeyPairRecord(pair, prefix))));

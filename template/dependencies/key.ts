@@ -21,10 +21,12 @@ export function optionalKeyDependency(text: string): Dependency {
 	return createKeyDependency("kv.get", text, null);
 }
 
-function createKeyDependency(kind: string, text: string, valueIfMissing: null | undefined): Dependency {
+function createKeyDependency(kind: "kv.block" | "kv.get", text: string, valueIfMissing: null | undefined): Dependency {
 	const { key = "", datacenter } = matchArgument(grammar, text, "kv.get");
 	return {
+		kind,
 		id: dependencyId(kind, key, withPrefix("@", datacenter)),
+		use: datacenter === undefined ? { Kind: "key", Name: key } : undefined,
 		...(datacenter === undefined ? { key } : {}),
 		async fetch({ client }, options) {
 			const response = await client.kv.get(key, withDatacenter(options, datacenter));

@@ -19,6 +19,7 @@ export function localProxyDependency(kind: ProxyKind, destination: string): Depe
 	let sinceMs: number | undefined;
 
 	return {
+		kind: "proxy.local",
 		id: `proxy.local(${kind} ${destination})`,
 		async fetch({ clock }, { index, waitMs, signal }) {
 			sinceMs ??= clock.monotonicMs();

@@ -14,7 +14,9 @@ const grammar = buildGrammar("(?:", argumentSyntax.nodeName, argumentSyntax.quer
 export function nodeDependency(text: string): Dependency {
 	const { name, datacenter } = matchArgument(grammar, text, "catalog.node");
 	return {
+		kind: "catalog.node",
 		id: dependencyId("catalog.node", name, withPrefix("@", datacenter)),
+		use: name === undefined || datacenter !== undefined ? undefined : { Kind: "node", Name: name },
 		async fetch({ client }, options) {
 			const nodeName = name ?? (await client.agent.self({ signal: options.signal })).Config.NodeName;
 			const response = await client.catalog.node(nodeName, withDatacenter(options, datacenter));

@@ -10,6 +10,7 @@ const grammar = buildGrammar(argumentSyntax.query, argumentSyntax.datacenter, ar
 export function nodesDependency(text: string): Dependency {
 	const { datacenter, near } = matchArgument(grammar, text, "catalog.nodes");
 	return {
+		kind: "catalog.nodes",
 		id: dependencyId("catalog.nodes", withPrefix("@", datacenter), withPrefix("~", near)),
 		async fetch({ client }, options) {
 			const response = await client.catalog.nodes({

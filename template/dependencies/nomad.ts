@@ -1,5 +1,6 @@
 import { encodePath } from "../../lib/secrets/connection.ts";
 import type { Dependency } from "./dependency.ts";
+import type { DependencyKind } from "./kinds.ts";
 import { sortedStrings } from "./order.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 
@@ -37,15 +38,19 @@ interface Registration {
 	readonly AllocID: string;
 }
 
+type NomadKind = Extract<DependencyKind, `nomad.${string}`>;
+
 /** Returns a dependency on a blocking query. `convert` receives undefined if Nomad has nothing at the path. */
 function nomadDependency<Body>(
-	id: string,
+	kind: NomadKind,
+	argument: string,
 	path: string,
 	parameters: Readonly<Record<string, string | undefined>>,
 	convert: (body: Body | undefined) => unknown,
 ): Dependency {
 	return {
-		id,
+		kind,
+		id: dependencyId(kind, argument),
 		server: "nomad",
 		async fetch({ nomad }, options) {
 			if (nomad === undefined) throw new Error("Nomad is not available here");
@@ -55,10 +60,14 @@ function nomadDependency<Body>(
 	};
 }
 
-function variableQuery(kind: string, text: string, convert: (variable: Variable | undefined) => unknown): Dependency {
+function variableQuery(
+	kind: NomadKind,
+	text: string,
+	convert: (variable: Variable | undefined) => unknown,
+): Dependency {
 	const { path = "", namespace, region } = matchArgument(variableGrammar, text.trim().replace(/^\/+|\/+$/g, ""), kind);
-	const id = dependencyId(kind, path, withPrefix("@", namespace), withPrefix(".", region));
-	return nomadDependency(id, `var/${path}`, { namespace, region }, convert);
+	const argument = path + withPrefix("@", namespace) + withPrefix(".", region);
+	return nomadDependency(kind, argument, `var/${path}`, { namespace, region }, convert);
 }
 
 /**
@@ -81,29 +90,21 @@ export function variableExistsDependency(text: string): Dependency {
 export function variableListDependency(text: string, waitsUntilNonEmpty: boolean): Dependency {
 	const { path = "", namespace, region } = matchArgument(listGrammar, text, "nomad.var.list");
 	const prefix = /^\/*$/.test(path) ? "" : path;
-	const id = dependencyId(
-		waitsUntilNonEmpty ? "nomad.var.safelist" : "nomad.var.list",
-		prefix,
-		withPrefix("@", namespace),
-		withPrefix(".", region),
-	);
+	const kind = waitsUntilNonEmpty ? "nomad.var.safelist" : "nomad.var.list";
+	const argument = prefix + withPrefix("@", namespace) + withPrefix(".", region);
 
 	const convert = (list: readonly VariableMeta[] = []) => (waitsUntilNonEmpty && list.length === 0 ? undefined : list);
-	return nomadDependency(id, "vars", { prefix, namespace, region }, convert);
+	return nomadDependency(kind, argument, "vars", { prefix, namespace, region }, convert);
 }
 
 /** Lists the names and tags of all services. The argument has the form `[@REGION]`. Error: `DEPENDENCY_FORMAT`. */
 export function nomadServicesDependency(text: string): Dependency {
 	const { datacenter: region } = matchArgument(servicesGrammar, text, "nomad.services");
 	type Body = readonly { readonly Services: readonly Registration[] | null }[];
-	return nomadDependency<Body>(
-		dependencyId("nomad.services", withPrefix("@", region)),
-		"services",
-		{ region },
-		(namespaces) =>
-			(namespaces?.[0]?.Services ?? [])
-				.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedStrings(Tags ?? []) }))
-				.sort((a, b) => (a.Name < b.Name ? -1 : 1)),
+	return nomadDependency<Body>("nomad.services", withPrefix("@", region), "services", { region }, (namespaces) =>
+		(namespaces?.[0]?.Services ?? [])
+			.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedStrings(Tags ?? []) }))
+			.sort((a, b) => (a.Name < b.Name ? -1 : 1)),
 	);
 }
 
@@ -113,13 +114,18 @@ export function nomadServicesDependency(text: string): Dependency {
  */
 export function nomadServiceDependency(text: string, choose: string | undefined): Dependency {
 	const { tag, name, datacenter: region } = matchArgument(serviceGrammar, text, "nomad.service");
-	const id = dependencyId("nomad.service", text, withPrefix(":", choose));
-	return nomadDependency<readonly Registration[]>(id, `service/${name}`, { region, choose }, (entries = []) =>
-		entries
-			.filter(({ Tags }) => tag === undefined || Tags?.includes(tag))
-			.map(({ ID, ServiceName: Name, NodeID: Node, Address, Port, Datacenter, Tags, JobID, AllocID }) => ({
-				...{ ID, Name, Node, Address, Port, Datacenter, JobID, AllocID },
-				Tags: sortedStrings(Tags ?? []),
-			})),
+	const argument = text + withPrefix(":", choose);
+	return nomadDependency<readonly Registration[]>(
+		"nomad.service",
+		argument,
+		`service/${name}`,
+		{ region, choose },
+		(entries = []) =>
+			entries
+				.filter(({ Tags }) => tag === undefined || Tags?.includes(tag))
+				.map(({ ID, ServiceName: Name, NodeID: Node, Address, Port, Datacenter, Tags, JobID, AllocID }) => ({
+					...{ ID, Name, Node, Address, Port, Datacenter, JobID, AllocID },
+					Tags: sortedStrings(Tags ?? []),
+				})),
 	);
 }

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { isMaintenanceCheck, type ServiceEntry } from "../../protocol/api/index.ts";
+import { isMaintenanceCheck, type ServiceEntry, type Use } from "../../protocol/api/index.ts";
 import { toCheckRecord } from "./check.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
@@ -102,8 +102,9 @@ function healthDependency(kind: "service" | "connect", text: string): Dependency
 
 function queryDependency(kind: "service" | "connect", query: ServiceQuery): Dependency {
 	return {
+		kind: `health.${kind}`,
 		id: dependencyId(`health.${kind}`, formatQuery(query)),
-		...(query.datacenter === undefined ? { service: query.name } : {}),
+		use: query.datacenter === undefined ? toUse(query) : undefined,
 		async fetch({ client }, options) {
 			const readOptions = {
 				// The API can only filter for passing instances, and it treats maintenance as critical. All other filters are
@@ -130,6 +131,11 @@ interface ServiceQuery {
 	readonly near?: string | undefined;
 	/** The requested states, sorted and without duplicates. */
 	readonly statuses: readonly string[];
+}
+
+function toUse({ name, tag, statuses }: ServiceQuery): Use {
+	const Statuses = statuses.join(",");
+	return { Kind: "service", Name: name, ...(tag && { Tag: tag }), ...(Statuses !== "passing" && { Statuses }) };
 }
 
 function parseServiceQuery(text: string): ServiceQuery {

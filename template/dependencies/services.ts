@@ -14,6 +14,7 @@ export function servicesDependency(text: string): Dependency {
 	 */
 	let previous: readonly ServiceNameRecord[] = [];
 	return {
+		kind: "catalog.services",
 		id: dependencyId("catalog.services", withPrefix("@", datacenter)),
 		async fetch({ client }, options) {
 			const response = await client.catalog.services(withDatacenter(options, datacenter));

@@ -8,10 +8,14 @@ import {
 	secretMembers,
 } from "../../lib/secrets/request.ts";
 import type { Dependency } from "./dependency.ts";
+import type { DependencyKind } from "./kinds.ts";
+
+type VaultKind = Extract<DependencyKind, `vault.${string}`>;
 
 /** Returns a dependency on data in Vault. `secret` lists the members of the value that must never be shown. */
-function vaultDependency(request: SecretRequest, secret?: readonly string[]): Dependency {
+function vaultDependency(kind: VaultKind, request: SecretRequest, secret?: readonly string[]): Dependency {
 	return {
+		kind,
 		id: request.id,
 		vault: request,
 		...(secret === undefined ? {} : { secret }),
@@ -21,18 +25,22 @@ function vaultDependency(request: SecretRequest, secret?: readonly string[]): De
 
 /** Reads a secret. If it is `optional`, a missing one has the value null. Error: `DEPENDENCY_FORMAT`. */
 export function secretDependency(text: string, optional: boolean): Dependency {
-	return vaultDependency(parseReadRequest(text, optional), secretMembers);
+	return vaultDependency(optional ? "vault.get" : "vault.read", parseReadRequest(text, optional), secretMembers);
 }
 
 /** Lists the names in a Vault directory. Error: `DEPENDENCY_FORMAT`. */
 export function secretListDependency(text: string): Dependency {
 	const path = parseSecretPath(text, "vault.list");
-	return vaultDependency({ id: `vault.list(${path})`, kind: "list", path });
+	return vaultDependency("vault.list", { id: `vault.list(${path})`, kind: "list", path });
 }
 
 /** Writes `NAME=VALUE` arguments to a path. Error: `DEPENDENCY_FORMAT`. */
 export function secretWriteDependency(text: string, args: readonly string[]): Dependency {
-	return vaultDependency({ ...buildWriteRequest("vault.write", text, args), kind: "write" }, secretMembers);
+	return vaultDependency(
+		"vault.write",
+		{ ...buildWriteRequest("vault.write", text, args), kind: "write" },
+		secretMembers,
+	);
 }
 
 /**
@@ -41,7 +49,7 @@ export function secretWriteDependency(text: string, args: readonly string[]): De
  */
 export function certificateDependency(text: string, args: readonly string[], file: CertificateFile): Dependency {
 	const request = buildWriteRequest("vault.pki", text.split("?")[0] ?? "", args);
-	return vaultDependency({ ...request, kind: "certificate", files: [file] }, ["Key"]);
+	return vaultDependency("vault.pki", { ...request, kind: "certificate", files: [file] }, ["Key"]);
 }
 
 function buildWriteRequest(

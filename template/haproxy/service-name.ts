@@ -39,7 +39,7 @@ export function instancesDependency(service: string): Dependency {
 	let wasEmpty = false;
 
 	return {
-		id: fallback.id,
+		...fallback,
 		async fetch(context, query) {
 			const { value } = await serviceList.fetch(context, { ...query, index: 0, waitMs: 0 });
 			const resolved = listedServiceDependency(text, () => value as readonly ServiceNameRecord[]) ?? fallback;
@@ -69,7 +69,7 @@ export function calledInstancesDependency(text: string): Dependency {
 	const named = namedServiceDependency(`any|${text}`);
 	if (findNameProblem(text) !== undefined) {
 		return {
-			id: named.id,
+			...named,
 			async fetch({ clock }, { index, waitMs, signal }) {
 				if (index > 0) await pause(waitMs, clock, signal);
 				return { value: [], index: 1, lastContactMs: 0 };
@@ -86,6 +86,10 @@ export function calledInstancesDependency(text: string): Dependency {
 	const selected = instancesDependency(selector);
 	let isName = false;
 	return {
+		kind: "health.service",
+		get use() {
+			return (isName ? named : selected).use;
+		},
 		get id() {
 			return (isName ? named : selected).id;
 		},

@@ -98,7 +98,7 @@ export function createSessionWatches(
 		onValue(dependency, value, index) {
 			const { id, secret, server } = dependency;
 			// Only responses from the agent are timed. `server` is set for other sources, such as Nomad.
-			if (server === undefined) times?.received(id, index);
+			if (server === undefined) times?.received(dependency, index);
 			if (secret !== undefined) secrets.redactor.add(id, value, secret);
 			receive(dependency, value);
 		},

@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import { redactError } from "./secret-errors.ts";
 
 const fetch = () => Promise.reject(new Error("no agent"));
-const secret = { id: "vault.read(db)", secret: ["Data"], fetch };
-const key = { id: "kv.get(site)", fetch };
+const secret = { kind: "vault.read", id: "vault.read(db)", secret: ["Data"], fetch } as const;
+const key = { kind: "kv.get", id: "kv.get(site)", use: undefined, fetch } as const;
 const values: Readonly<Record<string, unknown>> = {
 	[secret.id]: { Data: { password: "hush-hush-1" }, LeaseID: "lease-name" },
 	[key.id]: "public-value",

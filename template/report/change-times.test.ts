@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import type { Dependency } from "../dependencies/index.ts";
+import { keyDependency, serviceDependency } from "../dependencies/index.ts";
 import type { RunnerTemplate } from "../runner/index.ts";
 import { ChangeTimes } from "./change-times.ts";
 
-const web = { id: "health.service(web|passing)" } as Dependency;
-const key = { id: "kv.block(a)" } as Dependency;
+const web = serviceDependency("web");
+const key = keyDependency("a");
 const pacer = { isSliceOver: () => false, startNextSlice: async () => {} };
 
 function setUp() {
@@ -37,13 +37,13 @@ function setUp() {
 
 it("measures changes of services after the first rendering", async () => {
 	const { times, written, render } = setUp();
-	times.received(web.id, 10);
-	times.received(key.id, 11);
+	times.received(web, 10);
+	times.received(key, 11);
 	await render();
 	expect(times.log.changes).toEqual([]);
 
-	times.received(web.id, 12);
-	times.received(key.id, 13);
+	times.received(web, 12);
+	times.received(key, 13);
 	await render();
 
 	const [change, ...others] = times.log.changes;
@@ -55,10 +55,10 @@ it("measures changes of services after the first rendering", async () => {
 	]);
 
 	written.changed = false;
-	times.received(web.id, 14);
+	times.received(web, 14);
 	await render();
 	written.changed = true;
-	times.received(web.id, 16);
+	times.received(web, 16);
 	await render();
 
 	expect(times.log.changes.map(({ Since, Index }) => [Since, Index])).toEqual([
@@ -70,10 +70,10 @@ it("measures changes of services after the first rendering", async () => {
 
 it("measures a change although the next one arrives while its files are written", async () => {
 	const { times, written, render } = setUp();
-	times.received(web.id, 10);
+	times.received(web, 10);
 	await render();
-	times.received(web.id, 12);
-	written.during = () => times.received(web.id, 14);
+	times.received(web, 12);
+	written.during = () => times.received(web, 14);
 	await render();
 	written.during = () => {};
 	await render();
@@ -87,7 +87,7 @@ it("measures changes that HAProxy gets without a reload", () => {
 	const { clock, times } = setUp();
 	const receivedMs = clock.monotonicMs();
 	clock.advance(3);
-	const change = { dependency: "health.service(web|any)", backend: "api", index: 9, receivedMs };
+	const change = { dependency: serviceDependency("web|any"), backend: "api", index: 9, receivedMs };
 	times.recordApplied({ ...change, since: 0 });
 	times.recordApplied({ ...change, since: 8 });
 	expect(times.log.changes).toMatchObject([{ Service: "web", Target: "api", Since: 8, Steps: [{ Name: "runtime" }] }]);

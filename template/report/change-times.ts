@@ -1,8 +1,8 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { ChangeLog } from "../../protocol/tools/change-log.ts";
+import type { Dependency } from "../dependencies/index.ts";
 import type { Rendering, RunnerTemplate } from "../runner/index.ts";
-import { parseDependencyUse } from "./announcement.ts";
 
 /** Maximum number of dependencies that are tracked. */
 const dependenciesMax = 10_000;
@@ -34,22 +34,22 @@ export class ChangeTimes {
 	}
 
 	/** Records that a response with this index has arrived for a dependency. Only services are tracked. */
-	received(id: string, index: number): void {
-		if (parseDependencyUse(id)?.Kind !== "service") return;
+	received({ id, use }: Dependency, index: number): void {
+		if (use?.Kind !== "service") return;
 		const previous = this.#received.peek(id)?.newest;
 		this.#received.set(id, { newest: { index, atMs: this.#clock.monotonicMs() }, previous });
 	}
 
 	/** Records that every HAProxy has received a backend's servers. Times come from the clock's `monotonicMs`. */
 	recordApplied(change: {
-		readonly dependency: string;
+		readonly dependency: Dependency;
 		readonly backend: string;
 		readonly since: number;
 		readonly index: number;
 		readonly receivedMs: number;
 	}): void {
 		const { since: Since, index: Index, backend: Target } = change;
-		const use = parseDependencyUse(change.dependency);
+		const { use } = change.dependency;
 		// A `since` of 0 marks the initial state, which is not a change.
 		if (use?.Kind !== "service" || Since === 0) return;
 
@@ -84,7 +84,7 @@ export class ChangeTimes {
 				const result = await template.write(...args);
 
 				commandRecorders = [];
-				for (const { id } of used) {
+				for (const { id, use } of used) {
 					// Find the response that this text was rendered from. One that arrived during the execution will only be used
 					// by the next execution.
 					const responses = this.#received.peek(id);
@@ -100,7 +100,7 @@ export class ChangeTimes {
 
 					// An empty range matches no trace, but tells `disco deploy` that the file has nothing to load.
 					const range = { since: result.changed ? since : response.index, ...response };
-					const recorders = this.#recordRender(id, target, range);
+					const recorders = this.#recordRender(use, target, range);
 					if (result.changed) commandRecorders.push(...recorders);
 				}
 
@@ -118,8 +118,7 @@ export class ChangeTimes {
 	 * Logs that a change to a service has been written to `Target`. Returns a list with the function that records later
 	 * steps, or an empty list if the dependency is not a service.
 	 */
-	#recordRender(id: string, Target: string, { since, index, atMs }: Received & { readonly since: number }) {
-		const use = parseDependencyUse(id);
+	#recordRender(use: Dependency["use"], Target: string, { since, index, atMs }: Received & { readonly since: number }) {
 		if (use?.Kind !== "service") return [];
 
 		const change = { Service: use.Name, Target, Since: since, Index: index };

@@ -1,3 +1,4 @@
+import { listsAllServices } from "../dependencies/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 
 /**
@@ -9,9 +10,9 @@ export function findEmptiedList(
 	findForBackend: (id: string) => string | undefined,
 ): string | undefined {
 	// A template that lists all services also meets those that were never meant for its proxy.
-	const selective = reports.filter(({ dependencies }) => !dependencies.some((id) => id.startsWith("catalog.services")));
+	const selective = reports.filter(({ dependencies }) => !dependencies.some(listsAllServices));
 	const [first] = [
-		...selective.flatMap(({ dependencies }) => dependencies.flatMap((id) => findForBackend(id) ?? [])),
+		...selective.flatMap(({ dependencies }) => dependencies.flatMap(({ id }) => findForBackend(id) ?? [])),
 		...reports.flatMap(({ emptied = [] }) => emptied),
 	];
 	return first && `a file lists no server for the service ${first}`;

@@ -83,7 +83,7 @@ export function templateStatus(
 			const { code, text } = reasonFor(id);
 			return { Dependency: id, At: at, Reason: code, Text: text };
 		}),
-		Dependencies: report.dependencies,
+		Dependencies: report.dependencies.map(({ id }) => id),
 		Rendered: counts.rendered,
 		Refused: counts.refused,
 		RolledBack: counts.rolledBack,

@@ -18,7 +18,8 @@ const lookupsMax = 20;
 export function unknownServiceWarner(client: Client, log: Logger) {
 	const lookedUp = new Set<string>();
 
-	return async ({ service }: Dependency, { index, signal }: FetchOptions, { value }: Fetched): Promise<void> => {
+	return async ({ use }: Dependency, { index, signal }: FetchOptions, { value }: Fetched): Promise<void> => {
+		const service = use?.Kind === "service" ? use.Name : undefined;
 		const isEmpty = Array.isArray(value) && value.length === 0;
 		if (service === undefined || index > 0 || !isEmpty) return;
 		if (lookedUp.has(service) || lookedUp.size >= lookupsMax) return;

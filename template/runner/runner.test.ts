@@ -10,7 +10,8 @@ import type { RunnerEnd, RunnerSettings, RunnerTemplate } from "./types.ts";
 const instances = "health.service(api|passing)";
 
 function dependency(id: string): Dependency {
-	return { id, fetch: () => Promise.reject(new Error("the tests bring the data")) };
+	const kind = id === instances ? "health.service" : "kv.block";
+	return { kind, id, use: undefined, fetch: () => Promise.reject(new Error("the tests bring the data")) };
 }
 
 const restoreWith = (action: () => unknown) => async () => {

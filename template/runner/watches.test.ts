@@ -8,7 +8,7 @@ function world(more: Partial<WatchSettings> = {}) {
 	const clock = new FakeClock();
 	const log: string[] = [];
 	const reads: { readonly options: FetchOptions; answer(fetched: Fetched): void }[] = [];
-	const dependency: Dependency = { id: "a", fetch: () => Promise.reject(new Error("not asked")) };
+	const dependency: Dependency = { kind: "file", id: "a", fetch: () => Promise.reject(new Error("not asked")) };
 
 	const watches = createWatches({
 		clock,

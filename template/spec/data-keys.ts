@@ -1,26 +1,23 @@
+import { findKind, type KindTraits } from "../dependencies/index.ts";
 import { recordTypes } from "../functions/index.ts";
 import type { StructType } from "../gotmpl/index.ts";
 import { isMap, type PlainMap } from "./spec-document.ts";
 
-/** The part of a dependency's ID before its parenthesis. */
-const kinds = [
-	...["catalog.datacenters", "catalog.node", "catalog.nodes", "catalog.services", "health.connect", "health.service"],
-	...["kv.block", "kv.get", "kv.list", "kv.list.children", "kv.list.descendants"],
-	...["connect.caleaf", "connect.caroots", "dns.lookup", "file", "haproxy.servers"],
-	...["nomad.service", "nomad.services", "nomad.var.block", "nomad.var.get", "nomad.var.list", "nomad.var.safelist"],
-	...["routes", "routes.default-protection", "vault.get", "vault.list", "vault.pki", "vault.read", "vault.write"],
-];
-
-/** The type of the elements, for the kinds whose data is a list of records. */
-const elementTypes: Readonly<Record<string, StructType>> = {
-	"catalog.nodes": recordTypes["dependency.Node"],
-	"catalog.services": recordTypes["dependency.CatalogSnippet"],
-	"health.connect": recordTypes["dependency.HealthService"],
-	"health.service": recordTypes["dependency.HealthService"],
-	"kv.list": recordTypes["dependency.KeyPair"],
-	"kv.list.children": recordTypes["dependency.KeyPair"],
-	"kv.list.descendants": recordTypes["dependency.KeyPair"],
+/** The type of the elements, for the values that are lists of records. */
+const elementTypes: Readonly<Record<KindTraits["value"], StructType | undefined>> = {
+	instances: recordTypes["dependency.HealthService"],
+	services: recordTypes["dependency.CatalogSnippet"],
+	nodes: recordTypes["dependency.Node"],
+	pairs: recordTypes["dependency.KeyPair"],
+	text: undefined,
+	other: undefined,
 };
+
+/** Parses a key of a spec's data, which has the form `KIND` or `KIND(ARGUMENT)`. An unknown kind has no traits. */
+export function parseDataKey(id: string) {
+	const [, kind = "", argument] = /^([^(]*)(?:\((.*)\)(?: for .*)?)?$/s.exec(id) ?? [];
+	return { kind, argument, traits: findKind(kind) };
+}
 
 /**
  * Describes the first key of a spec's data that no template can read, or returns undefined. Such a key would have no
@@ -28,16 +25,16 @@ const elementTypes: Readonly<Record<string, StructType>> = {
  */
 export function findUnknownDataKey(data: PlainMap): string | undefined {
 	for (const [id, value] of Object.entries(data)) {
-		const [, kind = "", argument] = /^([^(]*)(?:\((.*)\)(?: for .*)?)?$/s.exec(id) ?? [];
+		const { kind, argument, traits } = parseDataKey(id);
 		const unknown = `unknown key ${JSON.stringify(id)}`;
-		if (!kinds.includes(kind)) {
+		if (traits === undefined) {
 			const examples = "kv.block(app/name) or health.service(api|passing)";
 			return `${unknown}; use the keys that disco-template record prints, such as ${examples}`;
 		}
-		if (kind.startsWith("health.") && argument?.includes("|") !== true)
+		if (traits.reads === "service" && argument?.includes("|") !== true)
 			return `${unknown}; add the states that the template reads, as in ${kind}(api|passing)`;
 
-		const fields = elementTypes[kind]?.fields;
+		const fields = elementTypes[traits.value]?.fields;
 		if (fields === undefined || !Array.isArray(value)) continue;
 		const field = value.flatMap((each) => (isMap(each) ? Object.keys(each) : [])).find((name) => !fields.has(name));
 		if (field !== undefined)

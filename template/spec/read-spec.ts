@@ -4,7 +4,7 @@ import { readTextFile } from "../../lib/node/index.ts";
 import type { PlainYaml } from "../../lib/yaml/index.ts";
 import { loadConfigText, type TemplateConfig } from "../config/index.ts";
 import { readSourceText } from "../render/source-text.ts";
-import { findUnknownDataKey } from "./data-keys.ts";
+import { findUnknownDataKey, parseDataKey } from "./data-keys.ts";
 import { isMap, member, type PlainMap, parseSpecText, type SpecValue } from "./spec-document.ts";
 import { parseSpecTime } from "./spec-time.ts";
 
@@ -145,7 +145,7 @@ function parseExpected(node: SpecValue, dir: string, invalid: ErrorFactory): Exp
 function withTextValues(value: PlainMap, written: PlainYaml | undefined): PlainMap {
 	const texts = isMap(written) ? written : {};
 	const entries = Object.entries(value).map(([id, item]): [string, PlainYaml] => {
-		const isText = /^(?:kv\.block|file)\(/.test(id) && item !== null && typeof item !== "object";
+		const isText = parseDataKey(id).traits?.value === "text" && item !== null && typeof item !== "object";
 		return [id, isText ? (texts[id] ?? item) : item];
 	});
 	return Object.fromEntries(entries);

@@ -76,8 +76,8 @@ function createOfflineDependencies(spec: SpecCase, routeFunctions: RouteFunction
 		log: silentLogger,
 		compat: false,
 		dry: true,
-		haproxyServers: (backend) => ({ id: serversId(backend), fetch }),
-		routes: (read) => routeFunctions(() => read({ id: "routes", fetch })),
+		haproxyServers: (backend) => ({ kind: "haproxy.servers", id: serversId(backend), fetch }),
+		routes: (read) => routeFunctions(() => read({ kind: "routes", id: "routes", fetch })),
 	};
 }
 

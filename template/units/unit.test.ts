@@ -15,7 +15,14 @@ async function prepare(settings: string, { isSecret = false, dry = false } = {})
 	const text = `template { contents = "x" destination = "${dir.path("out")}" ${settings} }`;
 	const config = loadConfigText(text, "test").templates[0] as TemplateConfig;
 	const used = isSecret
-		? [{ id: "vault.read(db)", secret: ["Data"], fetch: () => Promise.reject(new Error("no agent")) }]
+		? [
+				{
+					kind: "vault.read" as const,
+					id: "vault.read(db)",
+					secret: ["Data"],
+					fetch: () => Promise.reject(new Error("no agent")),
+				},
+			]
 		: [];
 	const template = { name: "t", text: "", execute: () => ({ used, missing: [], result: { text: "hush" } }) };
 

@@ -154,7 +154,11 @@ async function execute(contents: string, data: unknown): Promise<string> {
 			log: silentLogger,
 			compat: false,
 			routes: () => templateFunctions(() => data),
-			haproxyServers: () => ({ id: "haproxy.servers", fetch: () => Promise.reject(new Error("no agent")) }),
+			haproxyServers: () => ({
+				kind: "haproxy.servers",
+				id: "haproxy.servers",
+				fetch: () => Promise.reject(new Error("no agent")),
+			}),
 		},
 	);
 	const { result } = await template.execute(

@@ -35,7 +35,12 @@ export function createAgentModel(clock: Clock, initial: Readonly<Record<string, 
 
 	return {
 		client: { health } as unknown as Client,
-		dependency: (id: string): Dependency => ({ id, fetch: (_context, query) => read(id, query) }),
+		dependency: (id: string): Dependency => ({
+			kind: id === instancesId ? "health.service" : "kv.block",
+			id,
+			use: undefined,
+			fetch: (_context, query) => read(id, query),
+		}),
 		get: (id: string) => values.get(id)?.value ?? "",
 		set(id: string, value: string) {
 			values.set(id, { value, index: ++index });
