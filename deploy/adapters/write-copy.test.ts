@@ -33,8 +33,8 @@ async function setUp() {
 	};
 	await expect.poll(readClock, { timeout: 10_000 }).toBeGreaterThan(sinceMs);
 
-	const run = ({ limitMs = 60_000, reserveBytes = 0, mounts = [data, "/var/data"] } = {}) => {
-		const words = ["-e", copyScript, ...[sinceMs, limitMs, reserveBytes].map(String), copy, ...mounts];
+	const run = ({ limitMs = 60_000, reserveBytes = 0, mounts = [data, "/var/data"], prelude = "" } = {}) => {
+		const words = ["-e", prelude + copyScript, ...[sinceMs, limitMs, reserveBytes].map(String), copy, ...mounts];
 		return parseCopyResult(spawnSync(process.execPath, words).status ?? undefined);
 	};
 	return { data, copy, run };
@@ -52,6 +52,18 @@ it("copies only the written files, with their paths and modes, and follows no li
 	expect([readdirSync(uploads), readFileSync(join(uploads, "new file"), "utf8")]).toEqual([["new file"], "new"]);
 	expect([uploads, join(uploads, "new file")].map((path) => statSync(path).mode & 0o777)).toEqual([0o700, 0o640]);
 	expect(readlinkSync(join(copy, "var/data/link"))).toBe("/etc");
+});
+
+it("leaves out a file that the program removes during the copy", async () => {
+	const { data, copy, run } = await setUp();
+	for (const name of ["db", "db-journal"]) writeFileSync(join(data, name), "rows");
+
+	// The script asks for the free room between its search and its copy.
+	const prelude = `{
+		const fs = require("node:fs"), { statfsSync } = fs;
+		fs.statfsSync = (path) => (fs.rmSync(${JSON.stringify(join(data, "db-journal"))}), statfsSync(path));
+	}`;
+	expect([run({ prelude }), readdirSync(join(copy, "var/data"))]).toEqual(["copied", ["db"]]);
 });
 
 it("copies a mount that is a single file", async () => {

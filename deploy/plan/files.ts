@@ -11,8 +11,8 @@ import {
 import { replacementReason } from "../../protocol/catalog/deployments.ts";
 
 /**
- * A tool reports no command for a file that has none of its own, as with `-exec`. It stops being ready when a command
- * has run for two seconds, so one that is still ready after this time has finished.
+ * How long after a write the reload counts as finished, if the tool does not report it, as with `-exec`. A tool whose
+ * command has run for two seconds says that it is not ready, so a slower reload is noticed within this time.
  */
 export const commandMs = 2_500;
 
@@ -22,7 +22,7 @@ export interface FileReading {
 	/** `PATH on NODE` */
 	readonly name: string;
 	readonly state: ToolFile["State"];
-	/** Whether nothing in the tool holds a reload back. A warning, such as of another service's empty list, does not. */
+	/** Whether all files of the tool are rendered, so that none holds the reload back. */
 	readonly isToolReady: boolean;
 	readonly hasProxyProblem?: boolean;
 	/** Whether the file selects the instance while that is passing, and not in maintenance. */
@@ -58,6 +58,8 @@ export interface CalledInstance {
 	readonly service: string;
 	/** The names of the files that use it. */
 	readonly files: readonly string[];
+	/** Set if those files leave it out for now, as when its machine is in maintenance. */
+	readonly isLeftOut?: boolean;
 	/** Set if it was probed, and has responded in HTTP. */
 	readonly probe?: InstanceProbe | undefined;
 }
@@ -111,7 +113,10 @@ export function readFiles(tools: readonly Tool[], entry: Entry): readonly FileRe
 	});
 }
 
-/** A change through HAProxy's socket names only its backend, so its file is known only if there is no other. */
+/**
+ * Finds a file's indexes in its tool's changes. A change through HAProxy's socket names no file, so it is credited to
+ * a file that is the tool's only one, or that has no changes of its own.
+ */
 function findIndexes(changes: readonly ToolChange[], { Destination }: ToolFile, isOnlyFile: boolean) {
 	const latest = (some: readonly ToolChange[]) => Math.max(0, ...some.map(({ Index }) => Index));
 	const hasStep = (name: string) => (change: ToolChange) => change.Steps.some(({ Name }) => Name === name);

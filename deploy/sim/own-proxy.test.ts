@@ -92,6 +92,17 @@ test("the tool is gone, and the service must stop first", async () => {
 	await expectNoHarm(world, 1);
 });
 
+test("the proxy is down, and the service must stop first", async () => {
+	const { world } = await visitedWorld({ replicas: 1, hasUploads: true }, { state: "proxy is down" });
+	expect((await world.deploy(good(2)))?.Outcome).toBe("refused");
+	await expectNoHarm(world, 1);
+});
+
+test.for([false, true])("one of two machines is in maintenance, with a volume: %s", async (hasUploads) => {
+	const { world } = await visitedWorld({ hosts: 2, replicas: 1, hasUploads }, { nodeInMaintenance: "m1" });
+	expect((await world.deploy(good(2)))?.Outcome).toBe("deployed");
+});
+
 test("the template reads the service, but prints none of its instances", async () => {
 	const { world } = await visitedWorld({}, { printsNothing: true });
 	expect((await world.deploy(good(2)))?.Outcome).toBe("deployed");

@@ -23,13 +23,15 @@ interface Registered {
  */
 export class OwnProxyModel {
 	/** A tool that is `gone` has died, and one that is `absent` was stopped on purpose. */
-	state: "runs" | "hangs" | "gone" | "absent" | "reload fails" = "runs";
+	state: "runs" | "hangs" | "gone" | "absent" | "reload fails" | "proxy is down" = "runs";
 	/** How the proxy gets a change: by the template's command, by `-exec`, or through HAProxy's socket. */
 	loadsBy: "command" | "exec" | "runtime" = "command";
 	/** The template's `wait`. */
 	waitMs = 0;
 	/** Whether the template reads the service, but prints none of its instances. */
 	printsNothing = false;
+	/** The machine that is in maintenance. */
+	nodeInMaintenance: string | undefined;
 	responseMs = 200;
 	/** Called when the proxy has loaded a file. */
 	onLoaded = (_versions: readonly number[]) => {};
@@ -79,7 +81,9 @@ export class OwnProxyModel {
 	}
 
 	get #passing(): readonly Registered[] {
-		return this.#registered.filter((each) => each.drain === undefined && isHealthy(each));
+		return this.#registered.filter(
+			(each) => each.drain === undefined && isHealthy(each) && each.docker.node !== this.nodeInMaintenance,
+		);
 	}
 
 	async #render(): Promise<void> {
@@ -110,7 +114,8 @@ export class OwnProxyModel {
 
 		const State = ({ gone: "stale", "reload fails": "failed" } as const)[this.state as string] ?? "rendered";
 		const Uses = [{ Kind: "service", Name: service }];
-		const Files = [{ Destination: destination, State, Uses, LeftOut: [], ChangedAt: String(this.#written.index) }];
+		const file = { Destination: destination, State, Uses, LeftOut: [], ChangedAt: String(this.#written.index) };
+		const Files = [{ ...file, HasProxyProblem: this.state === "proxy is down" }];
 		return [{ Node: "m1", Host: "m1", Ready: State === "rendered", Files, Changes: this.#changes } as unknown as Tool];
 	}
 
@@ -144,6 +149,7 @@ export class OwnProxyModel {
 			const maintenance = { CheckID: "_service_maintenance:", Notes: replacementReason, Status: "critical" };
 			const Checks = [
 				...(each.drain ? [{ ...maintenance, CreateIndex: each.drain.index }] : []),
+				...(each.docker.node === this.nodeInMaintenance ? [{ CheckID: "_node_maintenance", Status: "critical" }] : []),
 				...(isHealthy(each) ? [] : [{ CheckID: "docker:", Status: "critical" }]),
 			];
 			return { Node: { Node: each.docker.node }, Service: { ID: each.id, Service: service }, Checks };

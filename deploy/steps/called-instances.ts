@@ -26,16 +26,19 @@ export async function findCalledInstances(
 		const isReplica = running.some((other) => other !== container && serviceName(other) === serviceName(container));
 
 		return own.flatMap(({ id, service }) => {
-			const files = readings.filter((each) => each.id === id && each.isUser).map(({ name }) => name);
+			const users = readings.filter((each) => each.id === id && each.isUser);
+			const files = users.map(({ name }) => name);
+			const isLeftOut = users.every(({ leftOut }) => leftOut !== undefined);
 			if (files.length === 0 && (hasRoute || !isReplica || !hasServiceName(container))) return [];
-			return { id, service, files, container: container.Name, isProbed: !hasRoute && mayBeReplaced(container) };
+			const isProbed = !hasRoute && mayBeReplaced(container);
+			return { id, service, files, isLeftOut, container: container.Name, isProbed };
 		});
 	});
 
 	const probedIds = called.filter(({ isProbed }) => isProbed).map(({ id }) => id);
 	const probes = probedIds.length === 0 ? {} : await agent.probe(probedIds);
-	return called.map(({ id, service, files, container }) => {
+	return called.map(({ id, service, files, isLeftOut, container }) => {
 		const probe = probes[id];
-		return { container, service, files, ...(probe?.Status !== undefined && { probe }) };
+		return { container, service, files, isLeftOut, ...(probe?.Status !== undefined && { probe }) };
 	});
 }

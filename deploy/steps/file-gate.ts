@@ -7,7 +7,7 @@ import { type Context, pollTicks } from "../context.ts";
 import { deployError, FileBehind } from "../errors.ts";
 import { formatSeconds } from "../output.ts";
 import { type Container, type Instance, instancesOf, isRunning, listNames } from "../plan/container.ts";
-import { commandMs, explainLag, type FileView, findProgress, listFileNames } from "../plan/files.ts";
+import { commandMs, explainLag, type FileReading, type FileView, findProgress, listFileNames } from "../plan/files.ts";
 import { hasConnections } from "./commands.ts";
 import type { Run } from "./run-context.ts";
 import type { Target } from "./target.ts";
@@ -21,13 +21,17 @@ const blindDrainMs = 2_000;
 const startMsMax = 10_000;
 
 /** The change that the files must load. */
-interface Change {
+export interface Change {
 	/** Completes the sentence "the file has not been loaded ...". */
 	readonly text: string;
 	readonly instances: readonly Instance[];
 	/** The files before the change. */
 	readonly before: FileView;
-	/** Whether each file must list one of the instances. */
+	/** The files that would select the previous version if it were healthy. */
+	readonly files: readonly string[];
+	/** Those of them that did select it. */
+	readonly filesInUse: readonly string[];
+	/** Whether each file in use must list one of the instances. */
 	readonly isAddition: boolean;
 	/** Returns the index that a file with this instance must reach; 0 if the instance has not changed. */
 	findIndex(id: string, view: FileView): number;
@@ -40,15 +44,15 @@ export class FileGate {
 	/** Set once a previous container has been taken out of the files. */
 	hasWithdrawn = false;
 	readonly #target: Target;
-	/** The files that used the previous version. */
-	readonly #names: readonly string[];
+	readonly #files: Pick<Change, "files" | "filesInUse">;
 	#standbys: readonly Standby[] = [];
 	/** When the files were first seen without a container, by its ID. */
 	readonly #withdrawnMs = new Map<string, number>();
 
 	constructor(target: Target) {
 		this.#target = target;
-		this.#names = listFileNames(target.called);
+		const filesInUse = target.called.flatMap(({ files, isLeftOut }) => (isLeftOut ? [] : files));
+		this.#files = { files: listFileNames(target.called), filesInUse };
 	}
 
 	/** Keeps all new containers of the service out of the files, until `admit` is called. */
@@ -156,7 +160,7 @@ export class FileGate {
 		return { instances, before };
 	}
 
-	async #await(change: Change, context: Context): Promise<void> {
+	async #await(change: Omit<Change, "files" | "filesInUse">, context: Context): Promise<void> {
 		const { host, onHost } = this.#target;
 		const writtenMs = new Map<string, number>();
 		context.output.showWaiting("waiting for disco-template");
@@ -168,16 +172,26 @@ export class FileGate {
 				return elapsedMs - (writtenMs.get(name) ?? 0) >= commandMs;
 			};
 
-			// A tool that has started since the survey counts too.
-			const names = new Set([...this.#names, ...view.readings.filter(({ isUser }) => isUser).map(({ name }) => name)]);
-			const [lag] = [...names].flatMap((name) => {
-				const reason = findLag(name, change, view, hasSettled);
-				return reason === undefined ? [] : `${name} has not been loaded ${change.text}${onHost}: ${reason}`;
-			});
+			const [lag] = findLags({ ...change, ...this.#files }, view, hasSettled);
 			if (lag === undefined) return;
-			if (elapsedMs >= context.readyMs) throw new FileBehind(lag);
+			if (elapsedMs >= context.readyMs)
+				throw new FileBehind(`${lag.name} has not been loaded ${change.text}${onHost}: ${lag.reason}`);
 		}
 	}
+}
+
+/** Returns the files that do not have the change yet. */
+export function findLags(change: Change, view: FileView, hasSettled: (name: string) => boolean) {
+	// A tool that has started since the survey counts too. A tool does not say that it would leave out an instance in
+	// maintenance, so a withdrawal relies on what it said before.
+	const wasNoUser = ({ id, name }: FileReading) =>
+		!change.isAddition && change.before.readings.some((each) => each.id === id && each.name === name && !each.isUser);
+	const users = view.readings.filter((each) => each.isUser && !wasNoUser(each));
+
+	return [...new Set([...change.files, ...users.map(({ name }) => name)])].flatMap((name) => {
+		const reason = findLag(name, change, view, hasSettled);
+		return reason === undefined ? [] : { name, reason };
+	});
 }
 
 /** Returns why a file does not have the change yet, or undefined if it has. */
@@ -186,13 +200,13 @@ function findLag(name: string, change: Change, view: FileView, hasSettled: (name
 	// A container that has left the catalog needs no confirmation, because it no longer serves anybody.
 	if (readings.length === 0) return change.isAddition || view.instances.length > 0 ? explainLag(undefined) : undefined;
 
-	const selecting = readings.filter(({ leftOut }) => leftOut === undefined);
-	if (change.isAddition && selecting.length === 0) return readings[0]?.leftOut;
+	const isLeftOut = readings.every(({ leftOut }) => leftOut !== undefined);
+	if (change.isAddition && isLeftOut && change.filesInUse.includes(name)) return readings[0]?.leftOut;
 
-	// An instance that the file leaves out anyway does not change it.
-	const index = Math.max(0, ...selecting.map(({ id }) => change.findIndex(id, view)));
 	const changedAt = change.before.readings.find((each) => each.name === name)?.changedAt;
 	const lagging = readings.find((reading) => {
+		// An instance that the file leaves out anyway does not change it.
+		const index = reading.leftOut === undefined ? change.findIndex(reading.id, view) : 0;
 		const progress = findProgress(reading, index, changedAt);
 		return progress === "behind" || (progress === "written" && !hasSettled(name));
 	});
