@@ -115,6 +115,11 @@ export function macAddress({ inspect }: Container, network: string): string {
 	return text(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "MacAddress")).toLowerCase();
 }
 
+/** Returns a container's gateway in a network. It is empty in an internal network. */
+export function gatewayIn({ inspect }: Container, network: string): string {
+	return text(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Gateway"));
+}
+
 /** Returns a container's aliases in a network. */
 export function networkAliases({ inspect }: Container, network: string): readonly string[] {
 	return asList(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);

@@ -8,7 +8,8 @@ import { fakeDocker } from "../testing/fake-docker.ts";
 import { LeaseKeeper } from "./keeper.ts";
 import type { Device, LeaseKernel, LeaseRoute } from "./kernel.ts";
 import { Leases } from "./leases.ts";
-import { claimsRange, listCandidates } from "./range.ts";
+import { claimsRange, listCandidates, testLease } from "./range.ts";
+import { buildTableScript } from "./ruleset.ts";
 
 const [address, gateway] = ["172.17.0.2", "172.17.0.1"];
 
@@ -99,8 +100,8 @@ function startRegistrator(kernel = new FakeKernel(), hidden: Partial<WantedServi
 			await leases.docker.list({ ended: false });
 			await clock.advanceAsync(10_000);
 		},
-		async inspect(beforeMapping = () => {}) {
-			const container = parseContainer(await docker.inspect("shop"));
+		async inspect(beforeMapping = () => {}, changes = {}) {
+			const container = { ...parseContainer(await docker.inspect("shop")), ...changes };
 			beforeMapping();
 			const mapped = servicesOf(container, undefined);
 			await clock.advanceAsync(5_000);
@@ -217,6 +218,32 @@ test("a container whose interface cannot be found keeps its real address, with a
 	kernel.device = undefined;
 	expect((await inspect()).lease).toBeUndefined();
 	expect(problem()?.Text).toContain("the container shop has no lease");
+});
+
+test("a container in a macvlan network on a bridge keeps its real address, without a warning", async () => {
+	const { kernel, inspect, problem } = startRegistrator();
+	kernel.device = undefined;
+	const behindRouter = { inspect: { NetworkSettings: { Networks: { bridge: { Gateway: "172.17.255.254" } } } } };
+	expect([(await inspect(undefined, behindRouter)).lease, problem()]).toEqual([undefined, undefined]);
+});
+
+test("leases work if two registrators have each added a route for the test", async () => {
+	const kernel = new FakeKernel();
+	for (const [index, own] of [
+		[8, "172.18.0.1"],
+		[9, "172.19.0.1"],
+	] as const) {
+		kernel.others.add(index);
+		kernel.routes.push({ lease: testLease, device: { name: `veth${index}`, index }, address: own, gateway: own });
+	}
+
+	const { inspect, problem } = startRegistrator(kernel);
+	const { lease } = await inspect();
+	expect([kernel.follow(lease), problem()]).toEqual([address, undefined]);
+});
+
+test("no set is declared in the form that crashes an older nft", () => {
+	expect(buildTableScript([]).match(/(?<=\b(?:map|set) \w+ \{ )\w+/g)).toEqual(["typeof", "typeof"]);
 });
 
 test("only routes that overlap the range claim it", () => {

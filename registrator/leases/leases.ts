@@ -4,7 +4,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { leaseTagPrefix } from "../../protocol/catalog/leases.ts";
-import { type Container, macAddress, parseContainer } from "../docker/container.ts";
+import { type Container, gatewayIn, macAddress, parseContainer } from "../docker/container.ts";
 import type { Docker, DockerEvent } from "../docker/docker.ts";
 import type { WantedService } from "../mapping/registration.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
@@ -105,6 +105,8 @@ export class Leases {
 		const network = Object.keys(owner.addresses).find((name) => owner.addresses[name] === address);
 		const bridge = network === undefined ? undefined : this.#dependencies.kernel.findBridge(address);
 		if (network === undefined || bridge === undefined) return undefined;
+		// A macvlan network can have a bridge as its parent, but its containers have no interface on that bridge.
+		if (!["", bridge.gateway].includes(gatewayIn(owner, network))) return undefined;
 
 		this.#containers.set(container.id, { name: container.name });
 		return this.#keeper.provide(`${owner.id} ${network}`, address, async (): Promise<Endpoint | undefined> => {

@@ -8,10 +8,12 @@ export const table = "ip disco";
  * if its lease is routed to that interface, and if its connection was translated to the address that is behind it now.
  *
  * The sets have names of interfaces instead of their indexes, because a saved ruleset must still load after a reboot.
+ * They are declared with `typeof`, because a set that our nft declares with `type` crashes the machine's own nft before
+ * version 1.1.2, even when that changes another table.
  */
 const declarations = `table ${table} {
-	map addresses { type ifname . ipv4_addr : ipv4_addr; }
-	set pairs { type ifname . ipv4_addr; }
+	map addresses { typeof oifname . ip daddr : ip daddr; }
+	set pairs { typeof oifname . ip daddr; }
 	chain refuse { }
 	chain check { type filter hook output priority -150; }
 	chain translate { type nat hook output priority -110; }

@@ -137,7 +137,8 @@ export class LeaseTable {
 		const overlooked = current.filter((route) => !writtenIds.has(routeId(route)));
 		if (overlooked.length > 0) await kernel.extendTable(overlooked);
 
-		this.#routes = new Map(current.map((route) => [route.lease, route]));
+		// Two registrators can each have added a route for the test's lease. The kernel uses the one that it lists first.
+		this.#routes = new Map(current.toReversed().map((route) => [route.lease, route]));
 		this.#hasMovedLease = false;
 		this.#otherRoutes = otherRoutes;
 	}
