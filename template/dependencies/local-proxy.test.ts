@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { listConfigPaths } from "./local-proxy.ts";
+import { isMountedElsewhere, listConfigPaths } from "./local-proxy.ts";
 
 test.each([
 	[
@@ -24,4 +24,16 @@ test.each([
 	["nginx", "nginx\0-t\0-c\0/srv/nginx.conf\0", "/", []],
 ] as const)("finds the configuration of %s in %j", (kind, commandLine, directory, paths) => {
 	expect(listConfigPaths(kind, commandLine, directory)).toEqual(paths);
+});
+
+test.each([
+	["/etc/haproxy/haproxy.cfg", true],
+	["/etc/haproxy", true],
+	["/etc/hap", false],
+	["/etc/hosts", false],
+	["/", false],
+])("a proxy in another network that has mounted %s reads the file: %s", (path, isMounted) => {
+	const own = [{ source: "8:1 /", mountPoint: "/" }];
+	const others = [{ source: `8:1 ${path}`, mountPoint: "/usr/local/etc/haproxy" }];
+	expect(isMountedElsewhere("/etc/haproxy/haproxy.cfg", own, others)).toBe(isMounted);
 });

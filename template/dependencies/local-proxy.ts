@@ -1,7 +1,9 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { pause } from "../../lib/env/index.ts";
+import { type Mount, parseMounts, sourceOf } from "../../lib/node/mount-table.ts";
 import { findNetworkNumber, readFromProc } from "../../lib/node/network-namespace.ts";
+import { readProcFile } from "../../lib/process/process-table.ts";
 import type { Dependency } from "./dependency.ts";
 import { findRealPath, isReadByNginx } from "./nginx-includes.ts";
 
@@ -9,11 +11,13 @@ export type ProxyKind = "haproxy" | "nginx";
 
 /** A proxy usually starts just after its first file. So the pauses are a quarter of the time since the first search. */
 const pauseMs = { min: 100, max: 60_000 };
+/** The dependency's index says which proxy has been seen. It never falls. */
+const seen = { none: 1, local: 2, inContainer: 3 };
 const nginxFiles = ["/etc/nginx/nginx.conf", "/usr/local/nginx/conf/nginx.conf", "/usr/local/etc/nginx/nginx.conf"];
 
 /**
  * Reads whether a proxy in this process's network reads the file `destination`. Only such a proxy can use leases. The
- * result stays true while the proxy restarts.
+ * result stays true while the proxy restarts. It is false for good once a proxy in a container has mounted the file.
  */
 export function localProxyDependency(kind: ProxyKind, destination: string): Dependency {
 	let sinceMs: number | undefined;
@@ -24,36 +28,49 @@ export function localProxyDependency(kind: ProxyKind, destination: string): Depe
 		async fetch({ clock }, { index, waitMs, signal }) {
 			sinceMs ??= clock.monotonicMs();
 			const endMs = clock.monotonicMs() + waitMs;
-			// The index is 1 until the proxy has been seen, and 2 afterwards.
-			let isLocal = index === 2 || (index === 0 && hasLocalProxy(kind, destination));
+			const look = () => (index === seen.inContainer ? index : Math.max(index, findProxy(kind, destination)));
+			let latest = index === 0 ? look() : index;
 
-			while (index === (isLocal ? 2 : 1) && clock.monotonicMs() < endMs) {
+			while (latest === index && clock.monotonicMs() < endMs) {
 				const searchInMs = Math.min(pauseMs.max, Math.max(pauseMs.min, (clock.monotonicMs() - sinceMs) / 4));
-				await pause(isLocal ? waitMs : searchInMs, clock, signal);
+				await pause(searchInMs, clock, signal);
 				signal.throwIfAborted();
-				isLocal ||= hasLocalProxy(kind, destination);
+				latest = look();
 			}
-			return { value: isLocal, index: isLocal ? 2 : 1, lastContactMs: 0 };
+			return { value: latest === seen.local, index: latest, lastContactMs: 0 };
 		},
 	};
 }
 
-function hasLocalProxy(kind: ProxyKind, destination: string): boolean {
+function findProxy(kind: ProxyKind, destination: string): number {
 	const ownNetwork = findNetworkNumber("self");
 	const file = findRealPath(resolve(destination));
-	if (ownNetwork === undefined || file === undefined) return false;
+	if (ownNetwork === undefined || file === undefined) return seen.none;
 
-	return readdirSync("/proc").some((pid) => {
-		const read = (name: string) => readFromProc(() => readFileSync(`/proc/${pid}/${name}`, "utf8")) ?? "";
-		if (!/^\d+$/.test(pid) || !read("comm").startsWith(kind) || findNetworkNumber(pid) !== ownNetwork) return false;
+	const read = (pid: string, name: string) => readFromProc(() => readFileSync(`/proc/${pid}/${name}`, "utf8")) ?? "";
+	const proxies = readdirSync("/proc").filter((pid) => /^\d+$/.test(pid) && read(pid, "comm").startsWith(kind));
+	const isLocal = (pid: string) => findNetworkNumber(pid) === ownNetwork;
 
+	const mountsOf = (pid: number | "self") => parseMounts(readProcFile(pid, "mountinfo"));
+	const hasMounted = (pid: string) => isMountedElsewhere(file, mountsOf("self"), mountsOf(Number(pid)));
+	const readsFile = (pid: string) => {
 		const directory = readFromProc(() => readlinkSync(`/proc/${pid}/cwd`));
-		const paths = listConfigPaths(kind, read("cmdline"), directory);
+		const paths = listConfigPaths(kind, read(pid, "cmdline"), directory);
 		if (kind === "nginx") return paths.some((main) => isReadByNginx(file, main));
 
 		// A directory can also have a link to the file.
 		return paths.flatMap((path) => [path, join(path, basename(file))]).some((path) => findRealPath(path) === file);
-	});
+	};
+
+	if (!proxies.some((pid) => isLocal(pid) && readsFile(pid))) return seen.none;
+	return proxies.some((pid) => !isLocal(pid) && hasMounted(pid)) ? seen.inContainer : seen.local;
+}
+
+/** Returns whether another process has a mount of the file, or of a directory above it, that this process lacks. */
+export function isMountedElsewhere(file: string, own: readonly Mount[], others: readonly Mount[]): boolean {
+	const source = sourceOf(file, own);
+	const isShared = (mount: Mount) => own.some((each) => each.source === mount.source);
+	return others.some((mount) => `${source}/`.startsWith(`${mount.source}/`) && !isShared(mount));
 }
 
 /** Returns the files and directories from which a process reads its configuration, according to its command line. */
