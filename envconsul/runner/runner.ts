@@ -68,6 +68,7 @@ class ChildRunner implements Runner {
 	readonly #closing = new AbortController();
 	#config: Config;
 	#session: Session | undefined;
+	#wasSignalled = false;
 
 	constructor(config: Config, options: RunnerOptions) {
 		const { clock, logger } = options;
@@ -142,6 +143,7 @@ class ChildRunner implements Runner {
 	signal(signal: NodeJS.Signals): void {
 		const { killSignal, compat, command } = this.#config;
 		const supervisor = this.#supervisor;
+		this.#wasSignalled = true;
 
 		if (signal === killSignal) this.#stop(exitCode.interrupted, signal);
 		else if (supervisor.child === undefined || supervisor.phase === "replacing") {
@@ -154,7 +156,7 @@ class ChildRunner implements Runner {
 			this.#stop(127);
 		} else {
 			// The program may take so long to stop that disco-env is killed with it.
-			if (signal === "SIGTERM") void this.#session?.sayGoodbye?.();
+			if (signal === "SIGTERM") void this.#session?.sayGoodbye?.(true);
 			supervisor.forward(signal);
 		}
 	}
@@ -218,7 +220,7 @@ class ChildRunner implements Runner {
 
 	async #shutDown(): Promise<number> {
 		const session = this.#session;
-		const goodbye = Promise.resolve(session?.sayGoodbye?.()).then(() => session?.close());
+		const goodbye = Promise.resolve(session?.sayGoodbye?.(this.#wasSignalled)).then(() => session?.close());
 		this.#leaseDeadline.clear();
 		// Release the restart lock before exiting, because other processes are waiting for it.
 		await Promise.all([goodbye, this.#supervisor.stop(), this.#updater.close(), this.#restarts.close()]);

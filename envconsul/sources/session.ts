@@ -31,7 +31,7 @@ export interface Session {
 	/** Returns why the last keys of a source stay in use although the agent no longer has them, if that is so. */
 	problem(): string | undefined;
 	/** Tells the agent that disco-env stops on purpose, so that the status does not miss it. Call it before `close`. */
-	sayGoodbye?(): Promise<void>;
+	sayGoodbye?(wasSignalled: boolean): Promise<void>;
 	close(): void;
 }
 
@@ -187,8 +187,8 @@ export function openSession(options: {
 			return all.length === secretSources.length ? all : undefined;
 		},
 		problem: () => [...lostKeys.values()][0],
-		sayGoodbye() {
-			goodbye ??= client.sayGoodbye?.();
+		sayGoodbye(wasSignalled) {
+			goodbye ??= client.sayGoodbye?.(wasSignalled);
 			return Promise.resolve(goodbye);
 		},
 		close() {
