@@ -24,6 +24,7 @@ import { type CommandLine, parseCommandLine, usage } from "./config/command-line
 import { buildClientOptions, buildConfig, type Config, mergeLayers } from "./config/config.ts";
 import { findIneffectiveSettings } from "./config/ineffective-settings.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
+import { replaceProcess, requireExecve } from "./process/replace.ts";
 import { announcedState } from "./report/announcement.ts";
 import { type Runner, startRunner } from "./runner/runner.ts";
 import { nodeSystem } from "./runner/system.ts";
@@ -45,6 +46,7 @@ export async function runProgram(args: readonly string[]): Promise<number> {
 			return 0;
 		}
 
+		if (commandLine.replaces) requireExecve();
 		return await runUntilExit(commandLine);
 	} catch (error) {
 		printError(errorMessage(error));
@@ -91,7 +93,7 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 
 	for (const warning of warnings) logger.warn(warning);
 	// Still being process 1 means that the shell that reaps zombies could not be started.
-	if (process.pid === 1) logger.warn(zombieWarning);
+	if (process.pid === 1 && !commandLine.replaces) logger.warn(zombieWarning);
 
 	await ownFile(config);
 	const removePidFile = writePidFile(config.pidFile);
@@ -102,7 +104,7 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 			path: process.env["PATH"],
 			clock: nodeClock,
 			random,
-			system: nodeSystem,
+			system: commandLine.replaces ? { ...nodeSystem, startChild: replaceProcess } : nodeSystem,
 			secrets,
 			logger,
 			print: (bytes) => writeSync(1, bytes),
@@ -189,6 +191,10 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 		once: commandLine.once,
 		compat: commandLine.compat,
 	});
+	if (commandLine.replaces && config.command === undefined)
+		throw new DiscoError("CONFIG_COMMAND_MISSING", "-replace needs a command; to only write the variables, use -once");
+	if (commandLine.replaces && config.http !== undefined)
+		warnings.push("-http has no effect with -replace, because disco-env ends when the command starts");
 	if (config.compat) return { config, warnings: [] };
 
 	// Add the user's token to the client options only. It is not put in the environment, so the child never sees it.

@@ -37,7 +37,8 @@ export const specs = {
 	service: {
 		kind: "list",
 		placeholder: "name",
-		usage: "Set the variables that Kubernetes sets for a service (NAME_SERVICE_HOST, ...): [TAG.]NAME[@DATACENTER]",
+		usage:
+			"Set the variables that Kubernetes sets for a service (NAME_SERVICE_HOST, ...): [TAGS.]NAME[@DATACENTER][ where FILTER]",
 	},
 	default: {
 		kind: "list",
@@ -59,6 +60,10 @@ export const specs = {
 		kind: "string",
 		placeholder: "format",
 		usage: "Format of -file: dotenv (default), shell, json, docker or systemd. Without -file: print the variables",
+	},
+	replace: {
+		kind: "bool",
+		usage: "Read the variables once, and then become the command, so that no second process remains",
 	},
 	"on-change": {
 		kind: "string",
@@ -143,6 +148,7 @@ const helpGroups: FlagGroups<typeof specs> = {
 		"upcase",
 		"sanitize",
 		"once",
+		"replace",
 		"file",
 		"format",
 		"on-change",
@@ -173,6 +179,8 @@ export interface CommandLine {
 	/** What disco-env does: run normally, print the help, or print the version. */
 	readonly action: "run" | "help" | "version";
 	readonly once: boolean;
+	/** Whether disco-env becomes the command. This implies `once`. */
+	readonly replaces: boolean;
 	readonly compat: boolean;
 	readonly configPaths: readonly string[];
 	/** Settings from the command line, which override those in the configuration files. */
@@ -196,12 +204,23 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 
 	return {
 		action: flags.help ? "help" : actionWithoutHelp,
-		once: values.once ?? false,
+		once: values.once === true || values.replace === true,
+		replaces: values.replace ?? false,
 		compat,
 		configPaths: values.config ?? [],
 		layer: flagsToLayer(flags, compat),
 		warnings: [...ignoredOptionWarnings(flags.inOrder, specs), ...unusedArgumentWarnings(flags)],
 	};
+}
+
+/** Returns whether the arguments are valid and contain `-replace`. */
+export function asksToReplace(args: readonly string[]): boolean {
+	try {
+		return parseFlags(args, specs).values.replace === true;
+	} catch {
+		// The program parses the arguments again, and reports the error.
+		return false;
+	}
 }
 
 function* unusedArgumentWarnings({ values, rest }: ParsedFlags<typeof specs>): Iterable<string> {

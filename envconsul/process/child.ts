@@ -64,7 +64,7 @@ const checked = new WeakMap<Variables, object>();
  * Finds the executable and builds its arguments and environment. Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`,
  * `VARIABLE_UNUSABLE`.
  */
-function prepareExecution(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
+export function prepareExecution(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
 	const { file: name, args } = commandInvocation(command);
 	const isChecked = checked.get(variables) === command;
 	if (!isChecked) checkVariables(variables);

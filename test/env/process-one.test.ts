@@ -58,6 +58,20 @@ describe("disco-env as process 1", () => {
 		expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: "zombies=0 odd=odd.name=kept mark=0 words=a b $c\n" });
 	});
 
+	test("becomes the program with -replace, which gets default signals and blocking pipes", async () => {
+		const script = join(dir, "no-first-line");
+		const state =
+			"$(sed -n 's/^SigIgn:\\s*0*//p' /proc/$$/status) $(($(sed -n 's/^flags:\\s*//p' /proc/$$/fdinfo/2) & 04000))";
+		writeFileSync(script, `echo "$$ $A $1 ${state}"; exit 7`, { mode: 0o755 });
+
+		const args = [...inNamespace, "-replace", "-log-level", "info", "-prefix", "app", script, "a b"];
+		const expected =
+			execve === undefined
+				? { exitCode: 13, stderr: expect.stringContaining("needs Node 22.15") }
+				: { exitCode: 7, stdout: "1 1 a b  0\n" };
+		expect(await outcome("unshare", args, { env: env() })).toMatchObject(expected);
+	});
+
 	test("passes several signals on to the child, and returns its exit code", async () => {
 		const line =
 			'trap "echo usr1" USR1; trap "echo ttin" TTIN; trap "echo ttou" TTOU; trap "echo term; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
