@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { medianMs, runMs } from "./cpu.ts";
-import { catalog, generate, keys, noData, writeInput } from "./inputs.ts";
+import { catalog, generate, keys, noData, send, writeInput } from "./inputs.ts";
 import type { DataSet, Row, Site } from "./row.ts";
 
 const words = (site: Site) => generate(site, (word) => word);
@@ -45,6 +45,7 @@ const calls: readonly (readonly [name: string, call: string])[] = [
 	...each("byTag byPort", "$instances"),
 	...each("byMeta", '"zone" $instances'),
 	...each("entriesFor", '"haproxy" $instances'),
+	["entriesFor proxy", 'entriesFor "proxy" $instances'],
 	...each("parseJSON", "$json"),
 	...each("parseYAML", "$yaml"),
 	...each("contains", '"absent" $list'),
@@ -89,7 +90,7 @@ const calls: readonly (readonly [name: string, call: string])[] = [
 	...sprig("regexFindAll mustRegexFindAll", '"[a-z]+" $text -1'),
 ];
 
-const onlyInDisco = new Set(["entriesFor", "instances", "haproxyServers", "nginxServers"]);
+const onlyInDisco = /^(?:entriesFor|instances|haproxyServers|nginxServers|preparedQuery|service with)\b/;
 const templateProgram = ({ agent }: Site) => (agent.name === "disco" ? "disco-template" : "consul-template");
 
 function renderMs(site: Site, text: string, file = "in.ctmpl"): Promise<number> {
@@ -128,7 +129,7 @@ function callRow(name: string, call: string): Row {
 		}
 	}
 
-	return { name, data: fromAgent?.[1][0] ?? noData, hasPeer: !onlyInDisco.has(name), excludesStart: true, measure };
+	return { name, data: fromAgent?.[1][0] ?? noData, hasPeer: !onlyInDisco.test(name), excludesStart: true, measure };
 }
 
 /** Returns a row for a whole rendering. For the peer, and if `handlebars` is missing, the template is `go`. */
@@ -137,7 +138,7 @@ function renderRow(name: string, data: DataSet, go: (site: Site) => string, hand
 		handlebars !== undefined && site.agent.name === "disco"
 			? renderMs(site, handlebars(site), "in.hbs")
 			: renderMs(site, go(site));
-	return { name, data, hasPeer: !onlyInDisco.has(name), measure: (site) => medianMs(() => sample(site)) };
+	return { name, data, hasPeer: !onlyInDisco.test(name), measure: (site) => medianMs(() => sample(site)) };
 }
 
 const readRow = (data: DataSet, call: string, field: string) =>
@@ -147,12 +148,25 @@ const longTemplate = (open: string, close: string) => (site: Site) =>
 	generate(site, (word) => `{{toUpper "${word}"}} {{${open} (env "HOME")}}${word}{{${close}}}\n`).join("");
 const longGoTemplate = longTemplate("if", "end");
 const lines: DataSet = { size: 500 };
+const filter = "where Service.Meta.zone != z1";
+const catalogWithQuery: DataSet = {
+	...catalog,
+	async fill(site) {
+		await catalog.fill?.(site);
+		await send(site, "POST", "query", { Name: "api", Service: { Service: "api" } });
+	},
+};
 
 export const functionRows: readonly Row[] = [
 	...calls.map(([name, call]) => callRow(name, call)),
 	...["tree", "safeTree"].map((name) => readRow(keys, `${name} "app"`, "Value")),
 	...["ls", "safeLs"].map((name) => readRow(keys, `${name} "app/group0"`, "Value")),
 	...["service", "instances"].map((name) => readRow(catalog, `${name} "api"`, "Address")),
+	renderRow("service with tags", catalog, () => '{{ range service "http,v1.api" }}{{ .Address }}\n{{ end }}'),
+	renderRow("service with a filter", catalog, () => `{{ range service "api ${filter}" }}{{ .Address }}\n{{ end }}`),
+	renderRow("nginxServers with a filter", catalog, () => `{{ nginxServers "api ${filter}" }}`),
+	renderRow("haproxyServers with a filter", catalog, () => `backend api\n{{ haproxyServers "api ${filter}" }}`),
+	readRow(catalogWithQuery, 'preparedQuery "api"', "Address"),
 	readRow(catalog, "services", "Name"),
 	readRow(catalog, "nodes", "Node"),
 	renderRow("nginxServers", catalog, () => '{{ nginxServers "api" }}'),

@@ -18,7 +18,7 @@ test("options that envconsul does not have", () => {
 		sources: [
 			{ kind: "prefix", prefix: "a/", optional: true },
 			{ kind: "prefix", prefix: "b/" },
-			{ kind: "links", name: "redis", tag: "master" },
+			{ kind: "links", name: "redis", tags: ["master"] },
 			{ kind: "key", name: "X", key: "k/e", datacenter: "dc2" },
 		],
 		defaults: new Map([["A", "1=2"]]),

@@ -3,6 +3,7 @@ import type { Clock, Random } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { KvPair, ServiceEntry } from "../../protocol/api/index.ts";
+import { readWithFilter } from "../../protocol/catalog/instance-filter.ts";
 import { createDenialTracker, denialReason } from "../../protocol/tools/denial-tracker.ts";
 import type { Config } from "../config/config.ts";
 import type { Pair, SourceResponse } from "../variables/environment.ts";
@@ -204,11 +205,10 @@ interface HealthyInstances {
 }
 
 async function readInstances(client: Client, source: LinksSource, query: Query): Promise<ReadResult<HealthyInstances>> {
-	const response = await client.health.service(source.name, {
-		...query,
-		passing: true,
-		...(source.tag === undefined ? {} : { tags: [source.tag] }),
-	});
+	const { name, tags, filter } = source;
+	const response = await readWithFilter(filter, (more) =>
+		client.health.service(name, { ...query, passing: true, ...(tags && { tags }), ...more }),
+	);
 	return { ...response, value: { kind: "entries", source, entries: response.value } };
 }
 

@@ -1,5 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { parseReadRequest, type SecretRequest } from "../../lib/secrets/request.ts";
+import { splitFilter } from "../../protocol/catalog/instance-filter.ts";
 import { fillTemplate } from "./template-text.ts";
 
 /** A KV tree whose keys become variables. */
@@ -36,7 +37,10 @@ export interface LinksSource {
 	readonly kind: "links";
 	readonly id: string;
 	readonly name: string;
-	readonly tag?: string | undefined;
+	/** The instance must have all of these. */
+	readonly tags?: readonly string[] | undefined;
+	/** A filter expression that the instance must match. */
+	readonly filter?: string | undefined;
 	readonly datacenter?: string | undefined;
 }
 
@@ -177,9 +181,18 @@ export function parseMapping(text: string): KeySource {
 	return { kind: "key", id: `map ${name}`, name, key, datacenter };
 }
 
-/** Parses `[TAG.]NAME[@DATACENTER]`. Error: `SERVICE_QUERY_INVALID`. */
+/** Parses `[TAG[,TAG...].]NAME[@DATACENTER][ where FILTER]`. Error: `SERVICE_QUERY_INVALID`. */
 export function parseServiceLinks(text: string): LinksSource {
-	const { name, tag, datacenter, near } = parseServiceQuery(text, {});
+	const { selector, filter } = splitFilter(text);
+	const match = /^(?:([\w=:.-]+(?:,[\w=:.-]+)*)\.)?([\w-]+)(?:@([\w.-]+))?(?:~([\w.-]+))?$/.exec(selector);
+	if (match === null) {
+		throw new DiscoError(
+			"SERVICE_QUERY_INVALID",
+			`invalid service query "${text}"; expected [TAGS.]NAME[@DATACENTER][ where FILTER]`,
+		);
+	}
+
+	const [, tags, name = "", datacenter, near] = match;
 	if (near !== undefined) {
 		throw new DiscoError("SERVICE_QUERY_INVALID", `service "${text}": ~${near} works only with -service-query`);
 	}
@@ -188,7 +201,8 @@ export function parseServiceLinks(text: string): LinksSource {
 		kind: "links",
 		id: `links ${text}`,
 		name,
-		tag,
+		tags: tags?.split(","),
+		filter,
 		datacenter,
 	};
 }

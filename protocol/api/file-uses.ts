@@ -42,8 +42,14 @@ function judge(
 	if (State !== "rendered") return { State: "unknown", Reason: "the file is not up to date" };
 	if (LeftOut === undefined) return { State: "unknown", Reason: "its tool does not report its instances" };
 
-	const mismatches = uses.map((use) => findMismatch(use, entry) ?? findDistance(use, node, entry));
-	const refusal = LeftOut.find(({ Node, ID }) => Node === entry.Node.Node && ID === entry.Service.ID)?.Reason;
+	const reported = LeftOut.filter(({ Node, ID }) => Node === entry.Node.Node && ID === entry.Service.ID);
+	const findReported = (selector: string | undefined) => reported.find(({ Selector }) => Selector === selector)?.Reason;
+	const findRejection = ({ Selector }: Use) => (Selector === undefined ? undefined : findReported(Selector));
+
+	const mismatches = uses.map(
+		(use) => findRejection(use) ?? findMismatch(use, entry) ?? findDistance(use, node, entry),
+	);
+	const refusal = findReported(undefined);
 	// The file only sees port 0, and not its cause.
 	const ownReason = refusal && (findDistance({ Statuses: "passing" }, node, entry) ?? refusal);
 	const reason = mismatches.includes(undefined) ? ownReason : mismatches[0];
@@ -67,9 +73,13 @@ function findDistance(
 }
 
 /** Returns why a query does not return the instance, or undefined if it does. */
-function findMismatch({ Tag, Statuses = "passing" }: Use, { Service, Checks }: Instance): string | undefined {
-	const hasTag = Tag === undefined || Service.Tags?.some((tag) => tag.toLowerCase() === Tag.toLowerCase());
-	if (!hasTag) return `it lacks the tag ${Tag}`;
+function findMismatch(
+	{ Tag, OtherTags = [], Statuses = "passing" }: Use,
+	{ Service, Checks }: Instance,
+): string | undefined {
+	const hasTag = (wanted: string) => Service.Tags?.some((tag) => tag.toLowerCase() === wanted.toLowerCase());
+	const missingTag = (Tag === undefined ? [] : [Tag, ...OtherTags]).find((wanted) => !hasTag(wanted));
+	if (missingTag !== undefined) return `it lacks the tag ${missingTag}`;
 
 	const accepted = Statuses.split(",");
 	const status = worstOf(

@@ -10,6 +10,10 @@ export interface Use {
 	readonly Name: string;
 	/** The tag by which a file selects a service's instances. */
 	readonly Tag?: string;
+	/** Further tags that the instances must also have. */
+	readonly OtherTags?: readonly string[];
+	/** Identifies a filter or a prepared query. The instances that it rejects are in `LeftOut`, with the same value. */
+	readonly Selector?: string;
 	/** The statuses by which a file selects a service's instances, separated by commas. Default: `passing`. */
 	readonly Statuses?: string;
 }
@@ -19,6 +23,8 @@ export interface LeftOutInstance {
 	readonly Node: string;
 	readonly ID: string;
 	readonly Reason: string;
+	/** If set, only the uses with this `Selector` leave the instance out. */
+	readonly Selector?: string;
 }
 
 /** The most instances that are reported as left out of one file. */

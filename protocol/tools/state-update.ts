@@ -56,8 +56,8 @@ export function keptSize(previous: ToolState, kept: KeptParts): number {
 		size += changeOverhead + Service.length + Instance.length + Target.length;
 
 	for (const position of new Set(kept.Uses))
-		for (const { Name, Tag = "", Statuses = "" } of previous.Files[position]?.Uses ?? [])
-			size += useOverhead + Name.length + Tag.length + Statuses.length;
+		for (const { Name, Tag = "", OtherTags = [], Selector = "", Statuses = "" } of previous.Files[position]?.Uses ?? [])
+			size += useOverhead + Name.length + Tag.length + OtherTags.join('","').length + Selector.length + Statuses.length;
 
 	return size;
 }
@@ -86,9 +86,11 @@ function findSharedChanges(previous: readonly ToolChange[], current: readonly To
 	return { start, count };
 }
 
-const useFields = ["Name", "Kind", "Tag", "Statuses"] as const;
+const useFields = ["Name", "Kind", "Tag", "Selector", "Statuses"] as const;
 
 function areSameUses(a: readonly Use[], b: readonly Use[]): boolean {
 	if (a === b) return true;
-	return a.length === b.length && a.every((use, at) => useFields.every((field) => use[field] === b[at]?.[field]));
+	const isSame = (use: Use, other: Use | undefined) =>
+		useFields.every((field) => use[field] === other?.[field]) && isDeepStrictEqual(use.OtherTags, other?.OtherTags);
+	return a.length === b.length && a.every((use, at) => isSame(use, b[at]));
 }

@@ -1,7 +1,7 @@
 import type { Client } from "../../client/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { SecretRequest } from "../../lib/secrets/request.ts";
-import type { Use } from "../../protocol/api/index.ts";
+import type { LeftOutInstance, Use } from "../../protocol/api/index.ts";
 import type { DependencyKind, KindWithUse } from "./kinds.ts";
 
 /** Sends a blocking query to Nomad. The value is undefined if a variable does not exist. */
@@ -30,9 +30,18 @@ export interface FetchOptions {
 	readonly signal: AbortSignal;
 }
 
+/** What a query reads, and the instances that it leaves out for a reason that the status cannot see by itself. */
+export interface Selection {
+	readonly use: Use | undefined;
+	readonly leftOut: readonly LeftOutInstance[];
+}
+
 /** The result of a read. */
 export interface Fetched {
-	/** Undefined if the data does not exist (yet). The template then waits, and the watch keeps reading. */
+	/**
+	 * Undefined if the data does not exist (yet). The template then waits, and the watch keeps reading. An error means
+	 * that the query itself is wrong, so the call that has made it fails.
+	 */
 	readonly value: unknown;
 	/** Index for the next read. */
 	readonly index: number;
@@ -40,6 +49,8 @@ export interface Fetched {
 	readonly lastContactMs: number;
 	/** Set if entries were left out because the token is not allowed to read them. */
 	readonly filteredByAcls?: true;
+	/** Set if the agent has selected the instances with a filter or a prepared query. */
+	readonly selection?: Selection;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The data that templates use: one file for each kind of dependency, and the records that templates see. */
 export { datacentersDependency } from "./datacenters.ts";
 export { type DefaultProtection, defaultProtectionDependency, defaultSetKey } from "./default-protection.ts";
-export type { Dependency, Fetched, FetchOptions, NomadRead } from "./dependency.ts";
+export type { Dependency, Fetched, FetchOptions, NomadRead, Selection } from "./dependency.ts";
 export { fileDependency } from "./file.ts";
 export { createHostAddressReader, hostAddressDependency } from "./host-address.ts";
 export { keyDependency, optionalKeyDependency } from "./key.ts";
@@ -11,6 +11,7 @@ export { findLease } from "./leases.ts";
 export { localProxyDependency } from "./local-proxy.ts";
 export { nodeDependency } from "./node.ts";
 export { nodesDependency } from "./nodes.ts";
+export { preparedQueryDependency } from "./prepared-query.ts";
 export type {
 	HealthCheckRecord,
 	KeyPairRecord,
@@ -19,6 +20,7 @@ export type {
 	ServiceNameRecord,
 } from "./records.ts";
 export {
+	checkFilterText,
 	connectDependency,
 	findNameProblem,
 	isServiceText,

@@ -41,6 +41,8 @@ export const dependencyKinds = {
 	"nomad.var.list": other,
 	"nomad.var.safelist": other,
 	"proxy.local": { ...other, isImplicit: true },
+	// Only the response says which service it reads.
+	"query.execute": { ...instances, reads: "other" },
 	routes: other,
 	"routes.default-protection": { ...other, isImplicit: true },
 	"vault.get": other,

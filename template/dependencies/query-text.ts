@@ -1,4 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
+import { Advice } from "../gotmpl/index.ts";
 
 /**
  * The parts from which the arguments of template functions are built (test/conformance/template/FUNCTIONS.md "API
@@ -11,12 +12,21 @@ export const argumentSyntax = {
 	near: String.raw`(?:~(?<near>[\w.\-]+))?`,
 	filter: String.raw`(?:\|(?<filter>[\w,]+))?`,
 	tag: String.raw`(?:(?<tag>[\w=:.\-]+)\.)?`,
+	tags: String.raw`(?:(?<tags>[\w=:.\-]+(?:,[\w=:.\-]+)*)\.)?`,
 	serviceName: String.raw`(?<name>[\w\-]+)`,
 	nodeName: String.raw`(?<name>[\w.\-]+)`,
 	key: "/?(?<key>[^@?]+)",
 } as const;
 
 const queryKeys = ["ns", "peer", "partition", "sameness-group"];
+
+/** What to do about an argument that does not have the form of its function. */
+const formAdvice: Readonly<Record<string, string>> = {
+	"catalog.services": "services lists all services, and takes only @DATACENTER; for the instances of one, use service",
+	"catalog.nodes": "nodes lists all nodes, and takes only @DATACENTER and ~NEAR; for one of them, use node",
+	"health.service":
+		"the form is [TAGS.]NAME[@DATACENTER][|STATUSES][ where FILTER], as in blue,eu.web where Service.Meta.version == 2",
+};
 
 /** Combines syntax pieces into a regular expression that matches a whole argument. */
 export function buildGrammar(...parts: readonly string[]): RegExp {
@@ -36,8 +46,10 @@ export function matchArgument(
 	kind: string,
 ): Readonly<Record<string, string | undefined>> {
 	const groups = grammar.exec(text)?.groups;
-	if (groups === undefined)
-		throw new DiscoError("DEPENDENCY_FORMAT", `${kind}: invalid format: ${JSON.stringify(text)}`);
+	if (groups === undefined) {
+		const cause = formAdvice[kind] === undefined ? undefined : new Advice(formAdvice[kind]);
+		throw new DiscoError("DEPENDENCY_FORMAT", `${kind}: invalid format: ${JSON.stringify(text)}`, { cause });
+	}
 	if (groups["query"] !== undefined) rejectParameters(groups["query"], kind);
 	return groups;
 }
@@ -53,6 +65,7 @@ function rejectParameters(query: string, kind: string): never {
 		throw new DiscoError(
 			"DEPENDENCY_FORMAT",
 			`${kind}: invalid query parameter key "${unknown}" in query "${query}": supported keys: ${queryKeys.join(",")}`,
+			{ cause: formAdvice[kind] === undefined ? undefined : new Advice(formAdvice[kind]) },
 		);
 	}
 

@@ -1,6 +1,8 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { quoteShort, stripByteOrderMark } from "../../lib/text/index.ts";
+import { joinFilter, splitFilter } from "../../protocol/catalog/instance-filter.ts";
 import {
+	checkFilterText,
 	connectDependency,
 	type Dependency,
 	datacentersDependency,
@@ -18,6 +20,7 @@ import {
 	nodeDependency,
 	nodesDependency,
 	optionalKeyDependency,
+	preparedQueryDependency,
 	safeKeyListDependency,
 	serviceDependency,
 	servicesDependency,
@@ -67,6 +70,7 @@ const dependencyFor = {
 const readFunctionNames: ReadonlySet<string> = new Set([
 	...["key", "keyExists", "keyOrDefault", "ls", "safeLs", "tree", "safeTree"],
 	...["service", "connect", "instances", "services", "nodes", "node", "datacenters", "entriesFor", "endpointFor"],
+	"preparedQuery",
 ]);
 
 /** Returns whether the function's result depends only on its arguments and on the data from `FunctionContext.data`. */
@@ -91,7 +95,7 @@ function resolveServiceDependency(text: string, context: FunctionContext): Depen
 	});
 	if (listedDependency === undefined) return dependencyFor.service(text);
 
-	const isStandardLiteral = isServiceText(text) && context.isTemplateLiteral(text);
+	const isStandardLiteral = isServiceText(text) && !/^[^.|]*,/.test(text) && context.isTemplateLiteral(text);
 	return isStandardLiteral ? dependencyFor.service(text) : listedDependency;
 }
 
@@ -120,6 +124,19 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	const serviceByText = (text: string) =>
 		context.compat ? dependencyFor.service(text) : resolveServiceDependency(text, context);
 	const noRecords: readonly unknown[] = [];
+
+	/** Joins a service and its statuses. A filter moves to the end, unless it is a part of a name from `services`. */
+	const joinArguments = ([first = "", ...statuses]: readonly string[]) => {
+		const { selector, filter } = splitFilter(first);
+		if (filter === undefined) return [first, ...statuses].join("|");
+
+		const listed = context.dataInUse(dependencyFor.services("")) as readonly { readonly Name: string }[] | undefined;
+		if (listed?.some(({ Name }) => Name === first)) return [first, ...statuses].join("|");
+
+		const text = joinFilter([selector, ...statuses].join("|"), filter);
+		checkFilterText(text);
+		return text;
+	};
 
 	/**
 	 * Returns whether a service can be looked up. If it cannot, this logs a warning, so that the service can be skipped
@@ -158,11 +175,14 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 			descendants(readData(prefix, dependencyFor.descendants, noPairs)),
 		),
 		service: goFuncWithRecords("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) => {
-			const text = parts.join("|");
+			if (parts.length === 0 && !context.compat)
+				throw new Error("it needs the name of a service; to list all services, use services");
+
+			const text = joinArguments(parts);
 			return isReadable(text) ? readData(text, serviceByText, noRecords) : noRecords;
 		}),
 		connect: goFuncWithRecords("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) =>
-			readData(parts.join("|"), dependencyFor.connect, noRecords),
+			readData(joinArguments(parts), dependencyFor.connect, noRecords),
 		),
 		instances: goFuncWithRecords(
 			"func(string, ...string) ([]*dependency.HealthService, error)",
@@ -171,6 +191,9 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 				if (!isReadable(name)) return noRecords;
 				return readData(name, () => dependencyFor.instances(`${filter}|${name}`), noRecords);
 			},
+		),
+		preparedQuery: goFuncWithRecords("func(string) ([]*dependency.HealthService, error)", (name: string) =>
+			readData(name, preparedQueryDependency, noRecords),
 		),
 		services: goFuncWithRecords("func(...string) ([]*dependency.CatalogSnippet, error)", (...parts: string[]) =>
 			readWithOptionalArgument(parts, dependencyFor.services, noRecords),

@@ -1,3 +1,4 @@
+import { checkFilterText } from "../dependencies/index.ts";
 import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { isOptional } from "./optional-service.ts";
@@ -7,7 +8,8 @@ import { fieldValue, stringValue } from "./values.ts";
  * Returns the `haproxyServers` function, which renders the `server` lines of a backend or route. For a backend, the
  * lines come from HAProxy's driver, which keeps them in sync with the servers in the running HAProxy.
  */
-export function haproxyFunctions({ data, haproxyServers, noteNoServer, template }: FunctionContext): FunctionFamily {
+export function haproxyFunctions(context: FunctionContext): FunctionFamily {
+	const { data, haproxyServers, noteNoServer, template } = context;
 	return {
 		haproxyServers: goFunc(
 			"func(any, ...string) (string, error)",
@@ -24,6 +26,8 @@ export function haproxyFunctions({ data, haproxyServers, noteNoServer, template 
 					throw new Error(`haproxyServers: cannot follow the backend "${backend}" in this kind of template`);
 				}
 
+				// A name from the catalog that cannot be requested has no servers, but an author must learn of the mistake.
+				if (backend.includes("where") && context.isTemplateLiteral(backend)) checkFilterText(backend);
 				const dependency = haproxyServers(backend, template?.destination ?? "");
 				const lines = data(dependency) as string | undefined;
 				const problem = lines === undefined || mayBeEmpty ? undefined : dependency.explainNoServer?.();

@@ -1,4 +1,5 @@
 import {
+	Advice,
 	builtins,
 	type GoValue,
 	goFloat,
@@ -76,7 +77,9 @@ function operandKind(name: string, value: GoValue, operation: Operation): "signe
 	if (kind !== undefined && isSigned(kind)) return "signed";
 	if (kind !== undefined && isUnsigned(kind)) return "unsigned";
 	if (kind === "float64" && operation.float !== undefined) return "float";
-	throw new Error(`${name}: unknown type for ${formatQuoted(value)} (${typeName(value)})`);
+	const cause =
+		kind === "string" ? new Advice("this is a string, so convert it with parseInt or parseFloat") : undefined;
+	throw new Error(`${name}: unknown type for ${formatQuoted(value)} (${typeName(value)})`, { cause });
 }
 
 /** Formats a value with Go's `%q`. */

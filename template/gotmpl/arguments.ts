@@ -1,16 +1,21 @@
 /** Turns operands and pipeline values into the arguments of a function. */
 import { pointee } from "./access.ts";
+import { typeAdvice } from "./advice.ts";
 import { describe, type NumberLiteral, type Operand } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
 import {
 	anyType,
+	boolType,
 	canBeNil,
 	complex128Type,
+	float64Type,
 	type GoType,
+	intType,
 	isAssignable,
 	isSigned,
 	isUnsigned,
 	pointerTo,
+	stringType,
 	valueType,
 } from "./types.ts";
 import { type GoValue, goFloat, goValue, rawOf, Typed, typeOf } from "./values.ts";
@@ -23,7 +28,7 @@ export function checkArgument(state: State, value: GoValue, type: GoType): GoVal
 	// A parameter of type `reflect.Value` accepts every value unchanged.
 	if (type === valueType) return value;
 	if (value === undefined) {
-		if (!canBeNil(type)) fail(state, `invalid value; expected ${type.text}`);
+		if (!canBeNil(type)) fail(state, `invalid value; expected ${type.text}`, typeAdvice(type, undefined));
 		return goValue(type, undefined);
 	}
 	if (type === anyType) return value;
@@ -36,7 +41,7 @@ export function checkArgument(state: State, value: GoValue, type: GoType): GoVal
 	}
 
 	if (type === pointerTo(from)) return goValue(type, rawOf(value));
-	return fail(state, `wrong type for value; expected ${type.text}; got ${from.text}`);
+	return fail(state, `wrong type for value; expected ${type.text}; got ${from.text}`, typeAdvice(type, from));
 }
 
 /** Returns nil as an argument for a parameter of `type`; fails if the type has no nil. */
@@ -57,16 +62,21 @@ export function literalArgument(
 	if (type === anyType || type === valueType) return literalValue(state, node);
 
 	const { kind } = type;
-	if (kind === "bool") return node.kind === "bool" ? goValue(type, node.value) : failExpected(state, "bool", node);
+	if (kind === "bool")
+		return node.kind === "bool" ? goValue(type, node.value) : failExpected(state, "bool", node, type);
 	if (kind === "string")
-		return node.kind === "string" ? goValue(type, node.value) : failExpected(state, "string", node);
+		return node.kind === "string" ? goValue(type, node.value) : failExpected(state, "string", node, type);
 
 	const forms = node.kind === "number" ? node.forms : undefined;
 	if (kind === "float64") return numberArgument(state, node, type, "float", forms?.float);
 	if (kind === "complex128") return numberArgument(state, node, type, "complex", forms?.complex);
 	if (isSigned(kind)) return numberArgument(state, node, type, "integer", forms?.int);
 	if (isUnsigned(kind)) return numberArgument(state, node, type, "unsigned integer", forms?.uint);
-	return fail(state, `can't handle ${describe(node)} for arg of type ${type.text}`);
+	return fail(
+		state,
+		`can't handle ${describe(node)} for arg of type ${type.text}`,
+		typeAdvice(type, literalType(node)),
+	);
 }
 
 /**
@@ -80,12 +90,17 @@ function numberArgument(
 	expected: string,
 	form: bigint | number | readonly [number, number] | undefined,
 ): GoValue {
-	if (form === undefined) return failExpected(state, expected, node);
+	if (form === undefined) return failExpected(state, expected, node, type);
 	return goValue(type, form);
 }
 
-function failExpected(state: State, expected: string, node: Operand): never {
-	return fail(state, `expected ${expected}; found ${describe(node)}`);
+function failExpected(state: State, expected: string, node: Operand, type: GoType): never {
+	return fail(state, `expected ${expected}; found ${describe(node)}`, typeAdvice(type, literalType(node)));
+}
+
+function literalType(node: Operand): GoType {
+	if (node.kind === "number") return node.isWrittenAsFloat ? float64Type : intType;
+	return node.kind === "bool" ? boolType : stringType;
 }
 
 /** Returns the value of a literal where no type is expected. */

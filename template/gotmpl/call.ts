@@ -1,4 +1,6 @@
 import { errorMessage } from "../../lib/errors.ts";
+import { describeParameters } from "./advice.ts";
+import { Advice } from "./error.ts";
 import type { Node } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
 import type { FuncType, GoType } from "./types.ts";
@@ -20,12 +22,20 @@ export function parameterType(type: FuncType, index: number): GoType {
  */
 export function checkArity(state: State, name: string, type: FuncType, count: number, explicitCount: number): void {
 	const parameterCount = type.parameters.length;
+	const advice = () =>
+		new Advice(
+			`${describeParameters(name, type)}; a call that is an argument needs parentheses, as in len (service "web")`,
+		);
 	if (type.variadic) {
 		if (count < parameterCount - 1) {
-			fail(state, `wrong number of args for ${name}: want at least ${parameterCount - 1} got ${explicitCount}`);
+			fail(
+				state,
+				`wrong number of args for ${name}: want at least ${parameterCount - 1} got ${explicitCount}`,
+				advice(),
+			);
 		}
 	} else if (count !== parameterCount)
-		fail(state, `wrong number of args for ${name}: want ${parameterCount} got ${count}`);
+		fail(state, `wrong number of args for ${name}: want ${parameterCount} got ${count}`, advice());
 }
 
 /** Calls a function or method with checked arguments. An error that it throws is reported at `node`. */

@@ -1,6 +1,7 @@
 /** Implements `eq ne lt le gt ge` with Go's rules for which values can be compared. */
 import { isNilValue, structFields } from "./access.ts";
 import { compareTexts } from "./bytes.ts";
+import { Advice } from "./error.ts";
 import { plainFlags } from "./format/flags.ts";
 import { formatValue, plainText } from "./format/value.ts";
 import { type GoType, isSigned, isUnsigned } from "./types.ts";
@@ -103,7 +104,10 @@ export function isLess(left: GoValue, right: GoValue): boolean {
 
 function orderedKind(value: GoValue): ComparisonKind {
 	const kind = basicKind(value);
-	if (kind === undefined) throw new Error("invalid type for comparison");
+	if (kind === undefined) {
+		const cause = new Advice("only numbers and strings have an order; for the length of a list, use len");
+		throw new Error("invalid type for comparison", { cause });
+	}
 	return kind;
 }
 
@@ -122,5 +126,8 @@ function isAbsent(value: GoValue): boolean {
 }
 
 function incompatibleTypesError(left: GoValue, right: GoValue): Error {
-	return new Error(`incompatible types for comparison: ${typeText(left)} and ${typeText(right)}`);
+	const cause = new Advice(
+		"both values need the same type; keys and Meta are strings, so quote the number, or convert them with parseInt",
+	);
+	return new Error(`incompatible types for comparison: ${typeText(left)} and ${typeText(right)}`, { cause });
 }

@@ -1,5 +1,8 @@
 import { DiscoError } from "../../lib/errors.ts";
 
+/** A place in a template's text, as an offset. */
+export type Place = { readonly text: string; readonly offset: number };
+
 /** Describes where and why a template failed. The error's `message` is the whole line as Go prints it. */
 export type TemplateErrorDetails = {
 	/**
@@ -18,7 +21,9 @@ export type TemplateErrorDetails = {
 	readonly executing?: string;
 	/** Source text of the node that failed (execution errors only). */
 	readonly at?: string;
-	/** The error that a template function threw. */
+	/** Where the mistake is. */
+	readonly place?: Place;
+	/** The error that a template function threw, or an explanation. */
 	readonly cause?: unknown;
 };
 
@@ -41,6 +46,7 @@ export class TemplateError extends DiscoError {
 	readonly executing: string | undefined;
 	/** Source text of the node that failed. */
 	readonly at: string | undefined;
+	readonly place: Place | undefined;
 
 	constructor(details: TemplateErrorDetails, message: string) {
 		super(details.kind === "parse" ? "TEMPLATE_PARSE" : "TEMPLATE_EXECUTE", message, { cause: details.cause });
@@ -52,17 +58,26 @@ export class TemplateError extends DiscoError {
 		this.column = details.column;
 		this.executing = details.executing;
 		this.at = details.at;
+		this.place = details.place;
 	}
 }
 
 /** Returns a parse error with the message `template: NAME:LINE: REASON`. */
-export function parseError(name: string, line: number, reason: string): TemplateError {
-	return new TemplateError({ kind: "parse", name, line, reason }, `template: ${name}:${line}: ${reason}`);
+export function parseError(name: string, place: Place, reason: string, advice?: string): TemplateError {
+	const line = place.text.slice(0, place.offset).split("\n").length;
+	const cause = advice === undefined ? undefined : new Advice(advice);
+	return new TemplateError({ kind: "parse", name, line, reason, place, cause }, `template: ${name}:${line}: ${reason}`);
 }
 
 /**
- * The `cause` of the execution error for a struct field that does not exist. `known` lists the fields that the struct
- * does have.
+ * A `cause` that says how to correct the mistake. It is not a part of the error's message, which stays Go's. It must
+ * not quote any data, because it is added after secrets have been masked.
+ */
+export class Advice extends Error {}
+
+/**
+ * The `cause` of the execution error for a struct field that does not exist. `known` lists the fields and methods that
+ * the struct does have.
  */
 export class UnknownField extends Error {
 	readonly field: string;
@@ -72,5 +87,15 @@ export class UnknownField extends Error {
 		super(`unknown field ${field}`);
 		this.field = field;
 		this.known = known;
+	}
+}
+
+/** The `cause` of the error for an index into an empty list. `list` is the list's raw value. */
+export class EmptyList extends Error {
+	readonly list: unknown;
+
+	constructor(list: unknown) {
+		super("the list is empty");
+		this.list = list;
 	}
 }

@@ -7,11 +7,13 @@
  * `.`.
  */
 
+import { nearest } from "../../lib/text/nearest.ts";
 import { elementType, indirect, isNilValue, mapElement } from "./access.ts";
+import { describeType, fieldlessAdvice } from "./advice.ts";
 import { checkArgument, literalArgument, literalValue, nilArgument } from "./arguments.ts";
 import { builtins, callFunction } from "./builtins.ts";
 import { checkArity, invoke, parameterType } from "./call.ts";
-import { UnknownField } from "./error.ts";
+import { Advice, UnknownField } from "./error.ts";
 import { quote } from "./format/quote.ts";
 import {
 	type Chain,
@@ -24,6 +26,7 @@ import {
 	type Variable,
 } from "./nodes.ts";
 import { fail, findBinding, type State } from "./state.ts";
+import { failWithoutData, noDataType } from "./strict.ts";
 import { isTrue } from "./truth.ts";
 import { anyType, type FuncType, type GoType, isAssignable, stringType } from "./types.ts";
 import { type GoFunction, type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -34,6 +37,12 @@ import { type GoFunction, type GoValue, goValue, rawOf, Typed, typeOf, typeText 
  */
 const notPiped = Symbol("no value from the pipeline");
 type Piped = GoValue | typeof notPiped;
+
+/** Explains words that follow something that is no function. */
+const argumentsAdvice = () =>
+	new Advice(
+		"a function comes before its arguments, as in eq .Port 80, and each printed value needs braces of its own",
+	);
 
 const noWords: readonly Operand[] = [];
 
@@ -97,7 +106,7 @@ function evaluateCommand(state: State, dot: GoValue, command: Command, piped: Pi
 /** Fails if an operand that is not a function is given arguments or a piped value. */
 function rejectArguments(state: State, words: readonly Operand[], piped: Piped): void {
 	if (words.length > 1 || piped !== notPiped) {
-		fail(state, `can't give argument to non-function ${describe(words[0] as Operand)}`);
+		fail(state, `can't give argument to non-function ${describe(words[0] as Operand)}`, argumentsAdvice());
 	}
 }
 
@@ -182,6 +191,7 @@ function evaluateField(
 ): GoValue {
 	if (value === undefined) {
 		if (state.missingKey === "error") fail(state, `nil data; no entry for key ${quote(name)}`);
+		if (staticType === noDataType) failWithoutData(state, noDataType);
 		return undefined;
 	}
 
@@ -199,22 +209,27 @@ function evaluateField(
 	if (type?.kind === "struct") {
 		const field = type.fields.get(name);
 		if (field !== undefined) {
-			if (hasArguments) fail(state, `${name} has arguments but cannot be invoked as function`);
+			if (hasArguments) fail(state, `${name} has arguments but cannot be invoked as function`, argumentsAdvice());
 			return goValue(field.type, (rawOf(receiver) as Readonly<Record<string, unknown>>)[name]);
 		}
 	} else if (type?.kind === "map") {
 		if (isAssignable(stringType, type.key)) {
-			if (hasArguments) fail(state, `${name} is not a method but has arguments`);
+			if (hasArguments) fail(state, `${name} is not a method but has arguments`, argumentsAdvice());
 			return evaluateKey(state, receiver, name);
 		}
 	} else if (type?.kind === "pointer") {
 		// `receiver` has been dereferenced, so it can only be a pointer if it is nil. As in Go, if the struct does not have
 		// the field anyway, the error below is reported instead of the nil pointer.
 		const mayHaveField = type.elem.kind !== "struct" || type.elem.fields.has(name) || method !== undefined;
-		if (mayHaveField) fail(state, `nil pointer evaluating ${typeName}.${name}`);
+		if (mayHaveField) {
+			const advice = new Advice(`${describeType(type)} does not exist here, so test it first with if or with`);
+			fail(state, `nil pointer evaluating ${typeName}.${name}`, advice);
+		}
 	}
 
-	const cause = type?.kind === "struct" ? new UnknownField(name, [...type.fields.keys()]) : undefined;
+	const members = [...(type?.kind === "struct" ? type.fields.keys() : []), ...(type?.methods.keys() ?? [])];
+	const meansMember = type?.kind === "struct" || nearest(name, members) !== undefined;
+	const cause = meansMember ? new UnknownField(name, members) : fieldlessAdvice(type);
 	return fail(state, `can't evaluate field ${name} in type ${typeName}`, cause);
 }
 

@@ -5,7 +5,9 @@
  * The output of `range` loops is cached between executions (see memo.ts), either for a whole loop or for each
  * iteration. To "record" one means to note where its output starts, and to store that output when it ends.
  */
+import { nearest } from "../../lib/text/nearest.ts";
 import { indirect, sliceItems } from "./access.ts";
+import { Advice } from "./error.ts";
 import { evaluatePipe } from "./evaluate.ts";
 import { quote } from "./format/quote.ts";
 import { plainText } from "./format/value.ts";
@@ -25,6 +27,7 @@ import {
 	type Statement,
 } from "./nodes.ts";
 import { type Binding, chargeSteps, dropBindings, fail, findBinding, type State, write } from "./state.ts";
+import { checkPrintable, failWithoutData, noArgumentType, noDataType } from "./strict.ts";
 import { isTrue } from "./truth.ts";
 import { type GoType, intType, stringType } from "./types.ts";
 import { type GoValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -35,7 +38,7 @@ type Frame = {
 	/** Index of the next statement. */
 	next: number;
 	dot: GoValue;
-	/** The interface type that `dot` was declared with, if any. It only affects error messages. */
+	/** The interface type that `dot` was declared with, if any. It only affects errors. */
 	staticType: GoType | undefined;
 	/** Number of variables that were declared before the list. All later ones go out of scope when the list ends. */
 	readonly outerBindingCount: number;
@@ -73,9 +76,9 @@ type IterationCache = {
 export type Frames = Frame[];
 
 /** Creates the stack for executing `list`. Pass it to `advance`. */
-export function createFrames(dot: GoValue, list: List): Frames {
+export function createFrames(dot: GoValue, staticType: GoType | undefined, list: List): Frames {
 	// The only variable at the start is `$`.
-	return [{ list, next: 0, dot, staticType: undefined, outerBindingCount: 1 }];
+	return [{ list, next: 0, dot, staticType, outerBindingCount: 1 }];
 }
 
 /** Number of statements between two calls of `pause`. */
@@ -186,7 +189,19 @@ function executeAction(state: State, dot: GoValue, node: Action): void {
 	if (isFuncOrChannel && !type.methods.has("String") && !type.methods.has("Error")) {
 		fail(state, `can't print ${describe(node)} of type ${typeText(printed)}`);
 	}
+	if (state.isStrict) {
+		const { dotStaticType } = state;
+		const hasNoData = dotStaticType === noDataType || dotStaticType === noArgumentType;
+		if (value === undefined && hasNoData && readsOnlyDot(node.pipe)) failWithoutData(state, dotStaticType);
+		if (typeOf(value)?.methods.has("String") !== true) checkPrintable(state, type);
+	}
 	write(state, printed === undefined ? "<no value>" : plainText(printed));
+}
+
+/** Returns whether a pipeline is just the dot, or a field of it. */
+function readsOnlyDot({ commands }: Pipe): boolean {
+	const kind = commands[0]?.words[0]?.kind;
+	return commands.length === 1 && (kind === "field" || kind === "dot");
 }
 
 /**
@@ -227,23 +242,32 @@ function executeCondition(state: State, frames: Frames, frame: Frame, node: Bran
 /** Executes `{{template "name" pipe}}`. The template does not see the caller's variables. */
 function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Invocation): void {
 	const list = state.definitions.get(node.name);
-	if (list === undefined) fail(state, `template ${quote(node.name)} not defined`);
+	if (list === undefined) fail(state, `template ${quote(node.name)} not defined`, definitionAdvice(state, node.name));
 	const { budget, executing, bindings } = state;
 	if (budget.depthLeft === 0) fail(state, `exceeded maximum template depth (${budget.limits.depth})`);
 
 	const value = node.pipe === undefined ? undefined : evaluatePipe(state, dot, node.pipe);
+	const passesNoData = node.pipe === undefined || (value === undefined && state.dotStaticType === noDataType);
 	budget.depthLeft--;
 	frames.push({
 		list,
 		next: 0,
 		dot: value,
-		staticType: undefined,
+		staticType: state.isStrict && passesNoData ? noArgumentType : undefined,
 		outerBindingCount: bindings.length,
 		caller: { executing, bindings },
 	});
 
 	state.executing = node.name;
 	state.bindings = [{ name: "$", value, staticType: undefined }];
+}
+
+function definitionAdvice({ definitions }: State, name: string): Advice {
+	const names = [...definitions.keys()].filter((each) => each !== "");
+	const similar = names.find((each) => each.startsWith(`${name}.`)) ?? nearest(name, names);
+	return new Advice(
+		similar === undefined ? "define it, or list its file in partials" : `did you mean ${quote(similar)}?`,
+	);
 }
 
 /** Executes the body once for each element, or the `else` part if there are no elements. */

@@ -1,6 +1,7 @@
 /** Implements `index`, `slice` and `len`. */
 import { elementAt, elementType, goLength, indirect, isNilValue, keyType, mapElement, sliceItems } from "./access.ts";
 import { byteAt, sliceBytes } from "./bytes.ts";
+import { Advice, EmptyList } from "./error.ts";
 import { canBeNil, type GoType, isAssignable, isInteger, uint8Type } from "./types.ts";
 import { type GoValue, goValue, kindOf, rawOf, Typed, typeOf, typeText } from "./values.ts";
 
@@ -18,9 +19,9 @@ function indexOnce(item: GoValue, key: GoValue): GoValue {
 	if (kind === "invalid" || (kind === "pointer" && isNilValue(item))) throw new Error("index of nil pointer");
 
 	if (kind === "slice") {
-		const at = checkIndex(key, goLength(item));
+		const at = checkIndex(key, goLength(item), () => explainLength(item));
 		// `checkIndex` allows an index that equals the length, as in Go, where it then fails with a different message.
-		if (at === goLength(item)) throw new Error("reflect: slice index out of range");
+		if (at === goLength(item)) throw new Error("reflect: slice index out of range", { cause: explainLength(item) });
 		return elementAt(item, at);
 	}
 
@@ -36,15 +37,27 @@ function indexOnce(item: GoValue, key: GoValue): GoValue {
 	return element === undefined ? goValue(elementType(item), undefined) : element.found;
 }
 
+function explainLength(list: GoValue): Error {
+	const length = goLength(list);
+	if (length === 0) return new EmptyList(rawOf(list));
+	return new Advice(
+		`the list has ${length === 1 ? "one element" : `${length} elements`}, and the first has the index 0`,
+	);
+}
+
 /** Validates an index or slice bound, which must be an integer from 0 to `max` inclusive. */
-function checkIndex(value: GoValue, max: number): number {
+function checkIndex(value: GoValue, max: number, explain?: () => Error): number {
 	const kind = kindOf(value);
 	if (kind === "invalid") throw new Error("cannot index slice/array with nil");
-	if (!isInteger(kind)) throw new Error(`cannot index slice/array with type ${typeText(value)}`);
+	if (!isInteger(kind)) {
+		const cause = new Advice("a list has positions, not keys; to look for an element, use contains");
+		throw new Error(`cannot index slice/array with type ${typeText(value)}`, { cause });
+	}
 
 	const at = rawOf(value) as number | bigint;
 	// Go prints an unsigned index as a signed one.
-	if (at < 0 || at > max) throw new Error(`index out of range: ${BigInt.asIntN(64, BigInt(at))}`);
+	if (at < 0 || at > max)
+		throw new Error(`index out of range: ${BigInt.asIntN(64, BigInt(at))}`, { cause: explain?.() });
 	return Number(at);
 }
 
@@ -75,7 +88,9 @@ export function slice(value: GoValue, bounds: readonly GoValue[]): GoValue {
 	if (kind !== "string" && kind !== "slice") throw new Error(`can't slice item of type ${typeText(item)}`);
 
 	const length = goLength(item);
-	const [from = 0, to = length, capacity = length] = bounds.map((bound) => checkIndex(bound, length));
+	const [from = 0, to = length, capacity = length] = bounds.map((bound) =>
+		checkIndex(bound, length, kind === "slice" ? () => explainLength(item) : undefined),
+	);
 	if (from > to) throw new Error(`invalid slice index: ${from} > ${to}`);
 	if (to > capacity) throw new Error(`invalid slice index: ${to} > ${capacity}`);
 

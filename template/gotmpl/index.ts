@@ -1,12 +1,14 @@
 /** Implements Go's text/template language: parse a template once, then execute it many times. Synchronous and pure. */
 export { elementAt, goLength, mapEntries, sortedEntries } from "./access.ts";
+export { describeParameters, typeAdvice } from "./advice.ts";
 export { builtins } from "./builtins.ts";
 export { byteLength, bytesOfText, bytesToText, toWellFormed } from "./bytes.ts";
-export { TemplateError, type TemplateErrorDetails, UnknownField } from "./error.ts";
+export { Advice, EmptyList, type Place, TemplateError, type TemplateErrorDetails, UnknownField } from "./error.ts";
 export { plainText } from "./format/value.ts";
 export { type Budget, type Limits, newBudget } from "./limits.ts";
 export type { Reads } from "./memo.ts";
 export type { Source } from "./state.ts";
+export { strictPrintf } from "./strict.ts";
 export {
 	type ExecuteOptions,
 	type Execution,

@@ -1,5 +1,6 @@
 /** Iterates over the value of a `range`. */
 import { elementType, isNilValue, sliceItems, sortedEntries } from "./access.ts";
+import { Advice } from "./error.ts";
 import { plainText } from "./format/value.ts";
 import type { Branch, Pipe } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
@@ -45,7 +46,11 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 		return pairLoop(base, integerPairs(value, type));
 	}
 
-	return fail(state, `range can't iterate over ${plainText(value)}`);
+	const advice =
+		type.kind === "string"
+			? "this is a string, so make it a list with split or parseJSON, or read several keys with ls"
+			: "this is a single value, so use with instead of range, or loop over one of its fields";
+	return fail(state, `range can't iterate over ${plainText(value)}`, new Advice(advice));
 }
 
 type LoopBase = Pick<Loop, "pipe" | "bindingCount">;

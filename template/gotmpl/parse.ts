@@ -1,3 +1,4 @@
+import { nearest } from "../../lib/text/nearest.ts";
 import { parseError } from "./error.ts";
 import { quote } from "./format/quote.ts";
 import { createLexer } from "./lex.ts";
@@ -12,6 +13,7 @@ import {
 	type Variable,
 } from "./nodes.ts";
 import { readNumber } from "./number-literal.ts";
+import { type ClosedBlock, describeOpenBlock, findSyntaxAdvice } from "./syntax-advice.ts";
 import { describeToken, type Token, type TokenType } from "./token.ts";
 import { unquote } from "./unquote.ts";
 
@@ -23,6 +25,8 @@ export type ParserOptions = {
 	readonly left: string;
 	readonly right: string;
 	readonly isFunction: (name: string) => boolean;
+	/** Whether a missing `end` is reported at its block. Go reports it at the end of the text. */
+	readonly isStrict?: boolean | undefined;
 };
 
 /**
@@ -37,17 +41,18 @@ const depthMax = 250;
  *
  * @throws TemplateError `TEMPLATE_PARSE`
  */
-export function parseTemplates({ name, text, left, right, isFunction }: ParserOptions): Map<string, List> {
+export function parseTemplates(options: ParserOptions): Map<string, List> {
+	const { name, text, left, right, isFunction } = options;
 	const notKeywords = new Set(["break", "continue"].filter(isFunction));
 	const parser: Parser = {
-		name,
-		text,
-		isFunction,
+		...options,
 		lexPart: createLexer(text, { left, right, notKeywords }),
 		tokens: [],
 		next: 0,
 		furthestAt: 0,
 		actionAt: undefined,
+		lastActionAt: 0,
+		closed: [],
 		depth: 0,
 		definitions: new Map(),
 		scope: newScope(),
@@ -58,7 +63,7 @@ export function parseTemplates({ name, text, left, right, isFunction }: ParserOp
 		if (acceptDefine(parser)) parseDefinition(parser);
 		else {
 			const item = parseItem(parser);
-			if (isEnd(item)) fail(parser, `unexpected ${describeEnd(item)}`);
+			if (isEnd(item)) failAtAction(parser, `unexpected ${describeEnd(item)}`, noOpenBlockAdvice);
 			statements.push(item);
 		}
 	}
@@ -68,7 +73,7 @@ export function parseTemplates({ name, text, left, right, isFunction }: ParserOp
 }
 
 /** The state of the parser, which is a recursive descent parser that follows Go's text/template/parse. */
-type Parser = Omit<ParserOptions, "left" | "right"> & {
+type Parser = ParserOptions & {
 	readonly lexPart: () => readonly Token[] | undefined;
 	/** The tokens of the current part. The parser never backs up into an earlier action, so those are not kept. */
 	tokens: readonly Token[];
@@ -78,6 +83,9 @@ type Parser = Omit<ParserOptions, "left" | "right"> & {
 	furthestAt: number;
 	/** Offset at which the current action starts; undefined outside actions. */
 	actionAt: number | undefined;
+	/** Offset at which the current or the last action starts. */
+	lastActionAt: number;
+	readonly closed: ClosedBlock[];
 	depth: number;
 	readonly definitions: Map<string, List>;
 	scope: Scope;
@@ -109,8 +117,21 @@ function trimmed<Item>(items: readonly Item[]): readonly Item[] {
 
 // ------------------------------------------------------------------------------------------------ tokens
 
-function fail(parser: Parser, reason: string): never {
-	throw parseError(parser.name, lineAt(parser, parser.furthestAt), reason);
+const noOpenBlockAdvice = "no block is open here; remove it, or open one with if, range or with";
+
+/** Fails at the last token that was examined. A common mistake in the current action takes precedence over `advice`. */
+function fail(parser: Parser, reason: string, advice?: string): never {
+	const { name, text, left, right, actionAt, furthestAt } = parser;
+	const habit = actionAt === undefined ? undefined : findSyntaxAdvice(text, actionAt, left, right);
+	// An action that is not closed is noticed only in a later line.
+	const isEarlier = parser.isStrict && habit !== undefined && text.slice(actionAt, furthestAt).includes("\n");
+	throw parseError(name, { text, offset: isEarlier ? (actionAt ?? 0) : furthestAt }, reason, habit ?? advice);
+}
+
+/** Fails because of an action whose syntax is valid. The error is at `at` only if the parser is strict. */
+function failAtAction(parser: Parser, reason: string, advice: string, at = parser.lastActionAt): never {
+	const { name, text, isStrict, furthestAt } = parser;
+	throw parseError(name, { text, offset: isStrict ? at : furthestAt }, reason, advice);
 }
 
 function lineAt({ text }: Parser, offset: number): number {
@@ -179,7 +200,7 @@ function acceptDefine(parser: Parser): boolean {
 	if (peek(parser).type !== "leftDelimiter") return false;
 
 	const start = parser.next;
-	read(parser);
+	parser.lastActionAt = read(parser).at;
 	if (readNonSpace(parser).type === "define") return true;
 	parser.next = start;
 	return false;
@@ -194,11 +215,12 @@ function parseDefinition(parser: Parser): void {
 
 /** Parses the statements of a `define` or `block`, which is a separate template with its own variables. */
 function parseDefinedList(parser: Parser, context: string): List {
+	const blockAt = parser.lastActionAt;
 	const outer = parser.scope;
 	parser.scope = newScope();
 
-	const { list, end } = parseList(parser);
-	if (end.kind !== "end") fail(parser, `unexpected ${describeEnd(end)} in ${context}`);
+	const { list, end } = parseList(parser, blockAt);
+	if (end.kind !== "end") failAtAction(parser, `unexpected ${describeEnd(end)} in ${context}`, noOpenBlockAdvice);
 
 	parser.scope = outer;
 	return list;
@@ -222,8 +244,8 @@ function parseTemplateName(parser: Parser, context: string): string {
 
 // --------------------------------------------------------------------------------------------- statements
 
-/** Parses statements up to and including the `{{end}}` or `{{else}}` that ends them. */
-function parseList(parser: Parser): { readonly list: List; readonly end: End } {
+/** Parses statements up to and including the `{{end}}` or `{{else}}` that ends the block at `blockAt`. */
+function parseList(parser: Parser, blockAt: number): { readonly list: List; readonly end: End } {
 	descend(parser);
 	const list: Statement[] = [];
 
@@ -231,12 +253,13 @@ function parseList(parser: Parser): { readonly list: List; readonly end: End } {
 		const item = parseItem(parser);
 		if (isEnd(item)) {
 			parser.depth--;
+			if (item.kind === "end") parser.closed.push({ at: blockAt, endAt: parser.lastActionAt });
 			return { list: trimmed(list), end: item };
 		}
 		list.push(item);
 	}
 
-	return fail(parser, "unexpected EOF");
+	return failAtAction(parser, "unexpected EOF", describeOpenBlock(parser.text, blockAt, parser.closed), blockAt);
 }
 
 function parseItem(parser: Parser): Statement | End {
@@ -245,6 +268,7 @@ function parseItem(parser: Parser): Statement | End {
 	if (token.type !== "leftDelimiter") return failUnexpected(parser, token, "input");
 
 	parser.actionAt = token.at;
+	parser.lastActionAt = token.at;
 	const item = parseAction(parser);
 	parser.actionAt = undefined;
 	return item;
@@ -310,31 +334,34 @@ function parseBlock(parser: Parser): Statement {
  * Parses the rest of `{{if`, `{{with` or `{{range` up to its `{{end}}`. Variables that are declared inside go out of
  * scope there.
  */
-function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
+function parseBranch(parser: Parser, kind: "if" | "with" | "range", blockAt = parser.lastActionAt): Statement {
 	const outerVariableCount = parser.scope.variables.length;
 	const pipe = parsePipe(parser, kind, "rightDelimiter");
 
 	if (kind === "range") parser.scope.rangeDepth++;
-	const { list: body, end } = parseList(parser);
+	const { list: body, end } = parseList(parser, blockAt);
 	if (kind === "range") parser.scope.rangeDepth--;
 
-	const otherwise = end.kind === "else" ? parseElseBranch(parser, kind, end) : undefined;
+	const otherwise = end.kind === "else" ? parseElseBranch(parser, kind, end, blockAt) : undefined;
 	parser.scope.variables.length = outerVariableCount;
 	return { kind, at: pipe.at, pipe, body, otherwise };
 }
 
-function parseElseBranch(parser: Parser, kind: "if" | "with" | "range", start: End): List {
+function parseElseBranch(parser: Parser, kind: "if" | "with" | "range", start: End, blockAt: number): List {
 	// `{{else if ...}}` is parsed as a nested branch, which also consumes the `{{end}}` that both share.
 	if (kind !== "range" && start.chainedKeyword?.type === kind) {
 		readNonSpace(parser);
 		descend(parser);
-		const branch = parseBranch(parser, kind);
+		const branch = parseBranch(parser, kind, blockAt);
 		parser.depth--;
 		return [branch];
 	}
 
-	const { list, end } = parseList(parser);
-	if (end.kind !== "end") fail(parser, `expected end; found ${describeEnd(end)}`);
+	const { list, end } = parseList(parser, blockAt);
+	if (end.kind !== "end") {
+		const advice = "the block already has an else; close it with {{ end }}, or use else if before the last else";
+		failAtAction(parser, `expected end; found ${describeEnd(end)}`, advice);
+	}
 	return list;
 }
 
@@ -459,7 +486,7 @@ function parseTerm(parser: Parser): Operand | undefined {
 
 const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: Token) => Operand>>> = {
 	identifier: (parser, { at, value }) => {
-		if (!parser.isFunction(value)) fail(parser, `function ${quote(value)} not defined`);
+		if (!parser.isFunction(value)) fail(parser, `function ${quote(value)} not defined`, nameAdvice(parser, at, value));
 		return { kind: "identifier", at, name: value };
 	},
 
@@ -484,7 +511,33 @@ const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: To
 	},
 };
 
+/** Explains a name that is no function, if it may be a variable, a field or a text. */
+function nameAdvice({ scope, text, isFunction }: Parser, at: number, name: string): string | undefined {
+	if (scope.variables.includes(`$${name}`)) return `a variable begins with $; write $${name}`;
+	if (name === "this") return "write a dot for the current element";
+
+	const hasArgument = /^\s+["`(.$\w]/.test(text.slice(at + name.length, at + name.length + 20));
+	if (hasArgument) return undefined;
+	if (/^[A-Z][a-z]|^ID$/.test(name)) return `a field begins with a dot; write .${name}`;
+
+	const [, wordBefore = ""] = /(\w+)\s+$/.exec(text.slice(Math.max(0, at - 40), at)) ?? [];
+	const isArgument = isFunction(wordBefore) && wordBefore !== "len";
+	return isArgument ? "put a text in double quotes, and a dot before a field" : undefined;
+}
+
 function parseVariableReference(parser: Parser, token: Token): Variable {
-	if (!parser.scope.variables.includes(token.value)) fail(parser, `undefined variable ${quote(token.value)}`);
+	const { variables } = parser.scope;
+	if (!variables.includes(token.value)) {
+		const similar =
+			variables.length > 1
+				? nearest(
+						token.value.slice(1),
+						variables.map((name) => name.slice(1)),
+					)
+				: "";
+		const scope = `declare it with ${token.value} := ..., which lasts until the end of its block; env reads the environment`;
+		const advice = similar ? `did you mean $${similar}?` : scope;
+		failAtAction(parser, `undefined variable ${quote(token.value)}`, advice, token.at);
+	}
 	return { kind: "variable", at: token.at, name: token.value, path: [] };
 }

@@ -13,7 +13,7 @@ export type Binding = {
 	value: GoValue;
 	/**
 	 * The interface type that the value was declared with, if any. Go's error messages name this static type instead of
-	 * the value's dynamic type; it has no other effect.
+	 * the value's dynamic type. It also marks where there is no data (strict.ts).
 	 */
 	staticType: GoType | undefined;
 };
@@ -38,6 +38,8 @@ export type State = {
 	 * What a missing map key evaluates to: no value (`none`), the zero value of the element type (`zero`), or an `error`.
 	 */
 	readonly missingKey: "none" | "zero" | "error";
+	/** See `ParseOptions.isStrict`. */
+	readonly isStrict: boolean;
 	readonly budget: Budget;
 	readonly output: string[];
 	/** Name of the defined template that is being executed. */
@@ -75,7 +77,7 @@ export function fail(state: State, reason: string, cause?: unknown): never {
 	const at = describe(node);
 
 	throw new TemplateError(
-		{ kind: "exec", name, line, column, executing, at, reason, cause },
+		{ kind: "exec", name, line, column, executing, at, reason, cause, place: { text, offset: node.at } },
 		`template: ${name}:${line}:${column}: executing ${quote(executing)} at <${at}>: ${reason}`,
 	);
 }

@@ -8,6 +8,7 @@ import { type Memo, newMemo, type Reads } from "./memo.ts";
 import { describeList, isEmptyList, type List } from "./nodes.ts";
 import { parseTemplates } from "./parse.ts";
 import { fail, type Source, type State } from "./state.ts";
+import { noArgumentType, noDataType } from "./strict.ts";
 import { ValueLimitError } from "./value-size.ts";
 import type { GoFunction, GoValue } from "./values.ts";
 
@@ -33,6 +34,11 @@ export type ParseOptions = {
 	readonly leftDelimiter?: string;
 	/** Right delimiter; `}}` if absent or empty. */
 	readonly rightDelimiter?: string;
+	/**
+	 * Whether executions fail where Go prints a record, or a field where there is no data. A missing `end` is then also
+	 * reported at its block.
+	 */
+	readonly isStrict?: boolean;
 };
 
 /**
@@ -115,6 +121,7 @@ export function parse(options: ParseOptions): Template {
 			...source,
 			left: options.leftDelimiter || "{{",
 			right: options.rightDelimiter || "}}",
+			isStrict: options.isStrict,
 			isFunction: (word) => builtins.has(word) || (options.functions?.has(word) ?? false),
 		});
 
@@ -128,7 +135,7 @@ export function parse(options: ParseOptions): Template {
 	}
 
 	const start = (executeOptions: ExecuteOptions): Execution =>
-		startExecution(main, { definitions, shared }, executeOptions);
+		startExecution(main, { definitions, shared, isStrict: options.isStrict === true }, executeOptions);
 	return {
 		name,
 		templates: [...definitions.keys()].sort(compareTexts),
@@ -147,16 +154,19 @@ const noFunctions: TemplateFunctions = new Map();
 
 function startExecution(
 	{ name, text }: Source,
-	{ definitions, shared }: Pick<State, "definitions" | "shared">,
+	{ definitions, shared, isStrict }: Pick<State, "definitions" | "shared" | "isStrict">,
 	options: ExecuteOptions,
 ): Execution {
 	const { functions = noFunctions, missingKey = "default", template = name } = options;
 	const data = options.data ?? undefined;
+	const absentType = template === name ? noDataType : noArgumentType;
+	const staticType = isStrict && data === undefined ? absentType : undefined;
 	const state: State = {
 		name,
 		text,
 		definitions,
 		shared,
+		isStrict,
 		functions,
 		isBuiltin: (word) => builtins.has(word) && !functions.has(word),
 		onCall: options.onCall,
@@ -165,7 +175,7 @@ function startExecution(
 		output: [],
 		executing: template,
 		node: undefined,
-		bindings: [{ name: "$", value: data, staticType: undefined }],
+		bindings: [{ name: "$", value: data, staticType }],
 		dotStaticType: undefined,
 		memo: options.memo,
 		recording: false,
@@ -173,7 +183,7 @@ function startExecution(
 
 	const list = definitions.get(template);
 	if (list === undefined) return fail(state, `no template ${quote(template)} associated with template ${quote(name)}`);
-	const frames = createFrames(data, list);
+	const frames = createFrames(data, staticType, list);
 
 	return {
 		advance(pause) {

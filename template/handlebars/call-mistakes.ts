@@ -136,12 +136,30 @@ class Finder {
 	#checkBlockHelper(statement: Call, scope: Scope): void {
 		const { type, path, params = [] } = statement;
 		const helper = bareName(path, scope) ?? "";
-		if (!blockOnlyHelpers.has(helper) || params.length === 0) return;
+		if (!blockOnlyHelpers.has(helper)) return;
+		if (params.length === 0) {
+			if (type === "BlockStatement") this.errors.push(mistakeAt(statement, scope, `${helper} needs an argument`));
+			return;
+		}
 		if (type === "MustacheStatement") this.errors.push(mistakeAt(statement, scope, describeMissingHash(helper)));
+
+		// Only the result of a call is certain, because data from JSON or YAML can have mixed types.
+		if (
+			helper === "each" &&
+			params[0]?.type === "SubExpression" &&
+			this.#resultOf(params[0], scope)?.kind === "string"
+		) {
+			const advice = "make it a list with split or parseJSON, or read several keys with ls";
+			this.errors.push(mistakeAt(params[0], scope, `each cannot loop over a string; ${advice}`));
+		}
 
 		const name = bareName(params[0], scope) ?? "";
 		if (params.length > 1 && this.#functions.has(name))
 			this.errors.push(mistakeAt(statement, scope, describeMissingCall(name, params.map(sourceText).join(" "))));
+		else if (params.length > 1) {
+			const advice = "put a function before its arguments and in parentheses, as in (eq Port 80)";
+			this.errors.push(mistakeAt(statement, scope, `${helper} takes one argument; ${advice}`));
+		}
 	}
 
 	#visitArguments({ params = [], hash }: Call, scope: Scope): void {
@@ -221,7 +239,7 @@ function mayHaveField(type: GoType | undefined, name: string): boolean {
 	return type.kind === "struct" && type.fields.has(name);
 }
 
-/** Also accepts a field in another letter case, as in `node` for `Node`. The rendering warns about that mistake. */
+/** Also accepts a field in another letter case, as in `node` for `Node`. The rendering reports that mistake. */
 function mayMeanField(type: GoType | undefined, name: string): boolean {
 	if (type?.kind === "pointer") return mayMeanField(type.elem, name);
 	if (type?.kind !== "struct") return mayHaveField(type, name);
@@ -267,5 +285,5 @@ function describeMissingCall(name: string, call: string): string {
 }
 
 function mistakeAt({ loc }: hbs.AST.Node, { file }: Scope, reason: string): CallMistake {
-	return { partial: file, line: loc.start.line, reason };
+	return { partial: file, line: loc.start.line, column: loc.start.column, reason };
 }

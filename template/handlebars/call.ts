@@ -1,5 +1,7 @@
 import { numberValue, sliceElements, stringValue, textMap } from "../functions/index.ts";
 import {
+	Advice,
+	describeParameters,
 	type FuncType,
 	type GoFunction,
 	type GoType,
@@ -8,6 +10,7 @@ import {
 	isAssignable,
 	isInteger,
 	rawOf,
+	typeAdvice,
 	typeOf,
 } from "../gotmpl/index.ts";
 
@@ -17,7 +20,8 @@ export function callFunction(name: string, call: GoFunction, args: readonly GoVa
 	const requiredCount = type.parameters.length - (type.variadic ? 1 : 0);
 	if (args.length < requiredCount || (!type.variadic && args.length > requiredCount)) {
 		const expectedCount = type.variadic ? `at least ${requiredCount}` : String(requiredCount);
-		throw new Error(`wrong number of args for ${name}: want ${expectedCount} got ${args.length}`);
+		const cause = new Advice(describeParameters(name, type));
+		throw new Error(`wrong number of args for ${name}: want ${expectedCount} got ${args.length}`, { cause });
 	}
 
 	const rawArguments = args.map((arg, position) => toRawArgument(arg, parameterType(type, position)));
@@ -45,7 +49,9 @@ function toRawArgument(value: GoValue, expectedType: GoType): unknown {
 
 	const converted = convert(value, expectedType);
 	if (converted === undefined)
-		throw new Error(`wrong type for value; expected ${expectedType.text}; got ${type?.text ?? "nil"}`);
+		throw new Error(`wrong type for value; expected ${expectedType.text}; got ${type?.text ?? "nil"}`, {
+			cause: typeAdvice(expectedType, type),
+		});
 	return converted;
 }
 

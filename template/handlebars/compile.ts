@@ -1,21 +1,21 @@
 import { runInThisContext } from "node:vm";
 import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { toPlace } from "../render/source-excerpt.ts";
+import { mayWriteToVault } from "../render/vault-arguments.ts";
 import { rejectDeepNesting } from "./nesting.ts";
+import type { Location } from "./placed-error.ts";
+import { withParameters } from "./plain.ts";
+import type { Strictness } from "./strictness.ts";
 import { findSyntaxMistake, type Mistake } from "./syntax-mistakes.ts";
 
-/** Called when a template reads the property `name` and `parent` does not have it. */
-type MissingListener = (parent: unknown, name: string) => void;
-
-/**
- * The part of a compiled template that we use. All of its blocks read properties through the container that `main`
- * receives.
- */
+/** The part of a compiled template that we use. It calls partials through the container that `main` receives. */
 interface Specification {
-	readonly main: (
-		container: { lookupProperty: (parent: unknown, name: string) => unknown },
-		...rest: unknown[]
-	) => string;
+	readonly main: (container: Container, ...rest: unknown[]) => string;
+}
+
+interface Container {
+	invokePartial(partial: unknown, context: unknown, options: { hash?: object | undefined }): string;
 }
 
 /** A template's text and its syntax tree. `name` identifies the template in errors. */
@@ -26,32 +26,61 @@ export interface ParsedTemplate {
 }
 
 /** The compiler's extension point, which the types of Handlebars do not describe. */
-type WithCompiler = typeof Handlebars & { JavaScriptCompiler: new () => object };
+type WithCompiler = typeof Handlebars & {
+	JavaScriptCompiler: new () => {
+		/** Has the location of the node whose code is being written. */
+		readonly source: { readonly currentLocation: Location };
+		/** Makes the code declare its variable `lookupProperty`. */
+		lookupPropertyFunctionIsUsed: boolean;
+		nameLookup(parent: unknown, name: string, type: string): unknown;
+		popStack(): unknown;
+		push(code: unknown): void;
+		append(): void;
+	};
+};
 
 /**
- * Compiles every block by itself. Handlebars would compare each block with all earlier ones to share the code of equal
- * blocks, which takes quadratic time, and makes an error in the second block name the line of the first.
+ * Returns a compiler whose code passes each read of a field and each printed value to `checks`, for which Handlebars
+ * has no hooks. The code refers to its locations by their positions in `locations`.
  */
-class BlockCompiler extends (Handlebars as WithCompiler).JavaScriptCompiler {
-	/** The class that compiles the inner blocks. */
-	readonly compiler = BlockCompiler;
+function createCompiler(locations: Location[]) {
+	return class CheckingCompiler extends (Handlebars as WithCompiler).JavaScriptCompiler {
+		/** The class that compiles the inner blocks. */
+		readonly compiler = CheckingCompiler;
 
-	matchExistingProgram(): undefined {
-		return undefined;
-	}
-}
+		/**
+		 * Compiles every block by itself. Handlebars would compare each block with all earlier ones to share the code of
+		 * equal blocks, which takes quadratic time, and makes an error in the second block name the line of the first.
+		 */
+		matchExistingProgram(): undefined {
+			return undefined;
+		}
 
-/** Returns an instance of Handlebars that has its own helpers and partials. */
-export function createEngine(): typeof Handlebars {
-	return Object.assign(Handlebars.create(), { JavaScriptCompiler: BlockCompiler });
+		override nameLookup(parent: unknown, name: string, type: string): unknown {
+			if (type !== "context" && type !== "data") return super.nameLookup(parent, name, type);
+
+			this.lookupPropertyFunctionIsUsed = true;
+			return ["checks.read(lookupProperty,", parent, `,${JSON.stringify(name)},${this.#site()},${type === "data"})`];
+		}
+
+		override append(): void {
+			this.push(["checks.print(", this.popStack(), `,${this.#site()})`]);
+			super.append();
+		}
+
+		#site(): number {
+			return locations.push(this.source.currentLocation) - 1;
+		}
+	};
 }
 
 /** Parses a template, and leaves the trimming of white space to the compiler. Error: `TEMPLATE_PARSE`. */
-export function parse(name: string, text: string): ParsedTemplate {
+export function parse(name: string, text: string, partial?: string): ParsedTemplate {
 	try {
-		return { name, text, program: Handlebars.parseWithoutProcessing(text) };
+		const options = partial === undefined ? {} : { srcName: partial };
+		return { name, text, program: Handlebars.parseWithoutProcessing(text, options) };
 	} catch (error) {
-		throw mistakeError(name, findSyntaxMistake(text) ?? describeError(error), error);
+		throw mistakeError(name, text, findSyntaxMistake(text) ?? describeError(error, text), error);
 	}
 }
 
@@ -64,62 +93,94 @@ export function compile(
 	engine: typeof Handlebars,
 	{ name, text, program }: ParsedTemplate,
 	options: PrecompileOptions,
-	onMissing: MissingListener,
+	strictness: Strictness,
 ): Handlebars.TemplateDelegate {
+	const locations: Location[] = [];
+	Object.assign(engine, { JavaScriptCompiler: createCompiler(locations) });
+	const checks = {
+		read(
+			lookUp: (parent: unknown, name: string) => unknown,
+			parent: unknown,
+			field: string,
+			site: number,
+			isData: boolean,
+		) {
+			const value = lookUp(parent, field);
+			if (value === undefined)
+				strictness.checkMissing(parent, field, locations[site] as Location, isData && isFrame(parent));
+			return value;
+		},
+		print: (value: unknown, site: number) =>
+			typeof value === "string" ? value : strictness.checkPrinted(value, locations[site] as Location),
+	};
+
 	try {
 		// We precompile and evaluate the code ourselves, because `engine.compile` would not report errors until the first
 		// rendering. The cast is safe, because `precompile` returns a string unless the `srcName` option is set.
 		const code = engine.precompile(program, options) as unknown as string;
-		return engine.template(withMissingListener(runInThisContext(`(${code})`) as Specification, onMissing));
+		const link = runInThisContext(`(checks) => (${code})`) as (given: typeof checks) => Specification;
+		return engine.template(withKnownContexts(link(checks)));
 	} catch (error) {
 		// Some of Go's syntax, such as `{{range x}}`, is parsed as a call of an unknown helper.
-		const reported = describeError(error);
+		const reported = describeError(error, text);
 		const likely = findSyntaxMistake(text);
-		throw mistakeError(name, likely?.line === reported.line ? likely : reported, error);
+		throw mistakeError(name, text, likely?.line === reported.line ? likely : reported, error);
 	}
 }
 
-/** Wraps a template so that it reports reads of missing properties. Handlebars has no hook for this. */
-function withMissingListener(specification: Specification, onMissing: MissingListener): Specification {
+/** Returns whether an object holds the variables that begin with `@`, and is not a value that one of them leads to. */
+function isFrame(parent: unknown): boolean {
+	return typeof parent === "object" && parent !== null && "root" in parent;
+}
+
+/** Wraps a template so that a record stays one if a partial gets parameters. Handlebars would make it a plain map. */
+function withKnownContexts(specification: Specification): Specification {
+	let wrapped: Container | undefined;
 	return {
 		...specification,
 		main(container, ...rest) {
-			const { lookupProperty } = container;
-			container.lookupProperty = (parent, name) => {
-				const value = lookupProperty(parent, name);
-				if (value === undefined) onMissing(parent, name);
-				return value;
-			};
-
-			try {
-				return specification.main(container, ...rest);
-			} finally {
-				container.lookupProperty = lookupProperty;
+			if (container !== wrapped) {
+				const { invokePartial } = container;
+				container.invokePartial = (partial, context, { hash, ...options }) =>
+					invokePartial.call(container, partial, hash ? withParameters(context, hash) : context, options);
+				wrapped = container;
 			}
+			return specification.main(container, ...rest);
 		},
 	};
 }
 
 /** Returns a one-line error in the format of Go's template errors. */
-export function mistakeError(name: string, { line, reason }: Mistake, cause?: unknown): DiscoError {
-	return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: ${reason}`, { cause });
+export function mistakeError(name: string, text: string, mistake: Mistake, cause?: unknown): DiscoError {
+	const { line, column, reason } = mistake;
+	const error = new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: ${reason}`, { cause });
+	return Object.assign(error, { place: toPlace(text, line, column) });
 }
 
 /** Extracts the line and the reason from an error of Handlebars. */
-function describeError(error: unknown): Mistake {
+function describeError(error: unknown, text: string): Mistake {
 	const message = errorMessage(error);
 	const line = errorLineNumber(error) ?? Number(/line (\d+)/.exec(message)?.[1] ?? 0);
 
 	const unknownHelper = /unknown helper (\S+)/.exec(message)?.[1];
-	if (unknownHelper !== undefined) return { line, reason: `function "${unknownHelper}" not defined` };
+	if (unknownHelper !== undefined)
+		return { line, column: errorColumn(error), reason: `function "${unknownHelper}" not defined` };
 
 	// The parser prints an excerpt, and below it a marker that points at the end of the text that it has accepted.
 	const [, excerpt, marker = ""] = /^(?:Parse|Lexical) error.*\n(.*)\n(-*)\^/.exec(message) ?? [];
 	if (excerpt === undefined) return { line, reason: message.replace(/\s*\n\s*/g, " ") };
 
+	// The excerpt can begin in the middle of a value for Vault, which could then not be masked.
+	if (mayWriteToVault(text)) return { line, reason: "a tag in this line is not valid" };
+
 	const rest = excerpt.slice(marker.length).trimStart();
 	const unexpected = rest === "" ? "end of the template" : JSON.stringify(rest);
 	return { line, reason: `unexpected ${unexpected} after ${JSON.stringify(excerpt.slice(0, marker.length))}` };
+}
+
+/** Returns the column of a Handlebars error, if it has one. */
+export function errorColumn(error: unknown): number | undefined {
+	return error instanceof Error && "column" in error && typeof error.column === "number" ? error.column : undefined;
 }
 
 /** Returns the line number of a Handlebars error, if it has one. */
@@ -130,18 +191,18 @@ export function errorLineNumber(error: unknown): number | undefined {
 
 /**
  * Returns the names of the partials that a template includes with `{{> name}}` and that must be loaded from elsewhere.
- * Partials that the template defines inline are omitted.
+ * Each comes with the location of a use. Partials that the template defines inline are omitted.
  *
  * Error: `TEMPLATE_PARSE`.
  */
-export function partialNames(name: string, text: string): readonly string[] {
+export function partialNames(name: string, text: string): readonly (readonly [string, Location])[] {
 	rejectDeepNesting(name, text);
 
 	// Parsing accounts for most of a template's loading time, so skip it if the text includes no partial.
 	if (!/\{\{~?>/.test(text)) return [];
 
 	const { program } = parse(name, text);
-	const used = new Set<string>();
+	const used = new Map<string, Location>();
 	const inline = new Set<string>();
 	const visitor = new Handlebars.Visitor();
 	const visitChildren = (node: hbs.AST.Node, defaultVisit: (node: never) => void) =>
@@ -149,7 +210,7 @@ export function partialNames(name: string, text: string): readonly string[] {
 	const { PartialStatement, PartialBlockStatement, DecoratorBlock } = visitor;
 
 	visitor.PartialStatement = (node) => {
-		if ("original" in node.name) used.add(String(node.name.original));
+		if ("original" in node.name) used.set(String(node.name.original), node.loc);
 		visitChildren(node, PartialStatement as (node: never) => void);
 	};
 
@@ -166,5 +227,5 @@ export function partialNames(name: string, text: string): readonly string[] {
 	};
 
 	visitor.accept(program);
-	return [...used].filter((partial) => !inline.has(partial) && partial !== "@partial-block");
+	return [...used].filter(([partial]) => !inline.has(partial) && partial !== "@partial-block");
 }

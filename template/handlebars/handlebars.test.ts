@@ -111,10 +111,9 @@ describe("Handlebars templates", () => {
 		],
 		['{{#*inline "x"}}<{{this}}>{{/inline}}{{> x "a"}}', "<a>"],
 		["{{#each (loop 3)}}{{this}}{{/each}}", "012"],
-		['{{or "" "a" "b"}} {{or "" 0}} {{or missing "c"}}', "a 0 c"],
+		['{{or "" "a" "b"}} {{or "" 0}} {{or null "c"}}', "a 0 c"],
 		['{{and "a" "b"}} {{and "a" 0 "b"}}{{#if (and true false)}} wrong{{/if}}', "b 0"],
 		['{{join "-" (split "," "a,b")}}', "a-b"],
-		["[{{unknownField}}]", "[]"],
 		["{{{{raw}}}}a {{name}} {{#if x}}{{{{/raw}}}}", "a {{name}} {{#if x}}"],
 		['{{#with (parseJSON "{\\"raw\\":[1,2]}")}}{{raw}} {{#raw}}{{this}};{{/raw}}{{/with}}', "1,2 1;2;"],
 		['[{{log "said" level="error"}}]', "[]"],
@@ -123,7 +122,7 @@ describe("Handlebars templates", () => {
 	});
 
 	it("can have any number of consecutive blocks", async () => {
-		const text = '{{#if 1}}x{{else}}y{{/if}}{{^a}}{{^}}{{/a}}{{env (env "A")}}'.repeat(200);
+		const text = '{{#if 1}}x{{else}}y{{/if}}{{^if 1}}{{^}}{{/if}}{{env (env "A")}}'.repeat(200);
 		expect((await render(text)).text).toBe("x".repeat(200));
 	});
 
@@ -161,9 +160,9 @@ describe("Handlebars templates", () => {
 	});
 
 	it("cannot access methods and prototypes", async () => {
-		expect((await render("{{#each (services)}}[{{constructor}}{{toString}}{{Tags.length}}]{{/each}}")).text).toBe(
-			"[2][1]",
-		);
+		const inMap = '{{#with (parseJSON "{}")}}{{constructor}}{{toString}}{{/with}}';
+		expect((await render(`{{#each (services)}}[${inMap}{{Tags.length}}]{{/each}}`)).text).toBe("[2][1]");
+		await expect(render("{{#each (services)}}{{constructor}}{{/each}}")).rejects.toThrow("does not exist");
 	});
 });
 
@@ -200,7 +199,7 @@ describe("a function's name as an argument", () => {
 		['{{#with (parseJSON "{}")}}{{#each services}}{{else}}none{{/each}}{{/with}}', "none"],
 		["{{#each (services) as |service key|}}{{#with service}}{{Name}}{{add key 1}}{{/with}}{{/each}}", "api1web2"],
 		["{{#each (services)}}{{#if @key}}{{add @index 1}}{{/if}}{{/each}}", "2"],
-		["{{#if this.env}}{{else}}-{{/if}}{{#if ./services}}{{else}}-{{/if}}", "--"],
+		[`${inline("{{#if this.env}}{{else}}-{{/if}}{{#if ./services}}{{else}}-{{/if}}")}{{> p}}`, "--"],
 		[`${inline('{{#if env}}{{toUpper env}}{{/if}}{{or service "-"}}')}{{> p}}`, "-"],
 		[`${inline("{{#each services}}{{Name}}{{/each}};")}{{> p}}{{> p services=(services)}}`, ";apiweb;"],
 		[`${inline("{{#each services}}{{this}}{{/each}}")}{{#each ${apps}}}{{> p}}{{/each}}`, "a"],
@@ -218,10 +217,9 @@ describe("a function's name as an argument", () => {
 		expect((await render("{{#if env}}{{else}}-{{/if}}", { forEach: 'key "apps" | parseJSON' })).text).toBe("-");
 	});
 
-	it("only causes a warning if the context has that field in another letter case", async () => {
-		const warnings: string[] = [];
-		const { text } = await render('{{#each (tree "p")}}{{#if key}}k{{else}}-{{/if}}{{/each}}', {}, warnings);
-		expect([text, warnings]).toEqual(["--", [expect.stringContaining("did you mean Key?")]]);
+	it("is an unknown field if the context has that field in another letter case", async () => {
+		const text = '{{#each (tree "p")}}{{#if key}}k{{else}}-{{/if}}{{/each}}';
+		await expect(render(text)).rejects.toThrow("the field key does not exist");
 	});
 
 	it("causes a warning in a partial, because another template may pass it as a parameter", async () => {

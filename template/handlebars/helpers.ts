@@ -2,17 +2,14 @@ import type { HelperDelegate, HelperOptions } from "handlebars";
 import { errorMessage } from "../../lib/errors.ts";
 import { type Logger, parseLogLevel } from "../../lib/log/index.ts";
 import { mapSet, mapValues } from "../functions/index.ts";
-import type { GoFunction, GoValue } from "../gotmpl/index.ts";
+import { Advice, type GoFunction, type GoValue } from "../gotmpl/index.ts";
 import { callFunction } from "./call.ts";
+import { type Location, PlacedError } from "./placed-error.ts";
 import { iterationsMax, keysInOrder, plainToGoValue, toPlainValue } from "./plain.ts";
+import type { Strictness } from "./strictness.ts";
 
 /** The options that Handlebars passes to a helper after its arguments. `loc` was added in Handlebars 4.7. */
-type Options = HelperOptions & {
-	readonly loc?: { readonly start: { readonly line: number; readonly column: number } };
-};
-
-/** An error from a helper. Its message includes the position, in the format of Go's execution errors. */
-export class HelperError extends Error {}
+type Options = HelperOptions & { readonly loc?: Location };
 
 /**
  * Wraps each template function in a Handlebars helper. Used as a block, a helper acts like `each` if it returns a list,
@@ -24,26 +21,36 @@ export class HelperError extends Error {}
  */
 export function functionHelpers(
 	functions: ReadonlyMap<string, GoFunction>,
-	onCall: (position: { readonly line: number; readonly column: number }) => void,
+	onCall: (location: Location) => void,
 	budget: LoopBudget,
+	strictness: Strictness,
 ): Record<string, HelperDelegate> {
 	const helpers: Record<string, HelperDelegate> = {};
 	for (const [name, call] of functions) {
 		helpers[name] = function (this: unknown, ...args: unknown[]) {
 			const options = args.pop() as Options;
+			if (args.length === 0 && options.loc !== undefined) strictness.checkLoneCall(this, name, options.loc);
 			const field = args.length === 0 ? findFieldWithName(name, this, options) : undefined;
 			if (field !== undefined) return field.value;
 
-			const { line = 0, column = 0 } = options.loc?.start ?? {};
-			onCall({ line, column: column + 1 });
-			const result = withErrorPosition(name, options, () =>
-				toPlainValue(callFunction(name, call, args.map(plainToGoValue))),
-			);
+			if (options.loc !== undefined) onCall(options.loc);
+			const result = withErrorPosition(name, options, () => {
+				rejectNamedArguments(options);
+				return toPlainValue(callFunction(name, call, args.map(plainToGoValue)));
+			});
 			return typeof options.fn === "function" ? renderBlock(result, this, options, budget) : result;
 		};
 	}
 
 	return helpers;
+}
+
+/** Handlebars accepts `name=value` in every call, but no function would see it. */
+function rejectNamedArguments({ hash }: Options): void {
+	for (const name in hash) {
+		const cause = new Advice('give the values in their order; a tag is a part of the name, as in service "blue.web"');
+		throw new Error(`it takes no named arguments, such as ${name}`, { cause });
+	}
 }
 
 /**
@@ -159,15 +166,10 @@ function withErrorPosition<T>(name: string, options: Options, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {
-		if (error instanceof HelperError) throw error;
+		if (error instanceof PlacedError) throw error;
 
-		const { line, column } = options.loc?.start ?? { line: 0, column: 0 };
-		throw new HelperError(
-			`:${line}:${column}: executing "" at <${name}>: error calling ${name}: ${errorMessage(error)}`,
-			{
-				cause: error,
-			},
-		);
+		const location = options.loc ?? { start: { line: 0, column: 0 } };
+		throw new PlacedError(location, `executing "" at <${name}>: error calling ${name}: ${errorMessage(error)}`, error);
 	}
 }
 

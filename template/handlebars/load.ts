@@ -1,18 +1,28 @@
 import { dirname, join } from "node:path";
-import type Handlebars from "handlebars";
-import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import Handlebars from "handlebars";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, preloadFunctions } from "../functions/index.ts";
-import { builtins } from "../gotmpl/index.ts";
-import { fieldAdvice } from "../render/field-advice.ts";
+import { builtins, strictPrintf } from "../gotmpl/index.ts";
 import { readPartials } from "../render/partials.ts";
 import { createRecorder, type RenderingDependencies } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
+import { toPlace } from "../render/source-excerpt.ts";
 import { readSourceText } from "../render/source-text.ts";
 import { findCallMistakes } from "./call-mistakes.ts";
-import { compile, createEngine, errorLineNumber, mistakeError, parse, partialNames } from "./compile.ts";
-import { blockHelpers, functionHelpers, HelperError, type LoopBudget, logHelper, scratchHelpers } from "./helpers.ts";
-import { iterationsMax, recordFields, toPlainValue } from "./plain.ts";
+import {
+	compile,
+	errorColumn,
+	errorLineNumber,
+	mistakeError,
+	type ParsedTemplate,
+	parse,
+	partialNames,
+} from "./compile.ts";
+import { blockHelpers, functionHelpers, type LoopBudget, logHelper, scratchHelpers } from "./helpers.ts";
+import { type Location, PlacedError } from "./placed-error.ts";
+import { iterationsMax, noData, toPlainValue } from "./plain.ts";
+import { Strictness } from "./strictness.ts";
 
 /** Handlebars' built-in helpers, which templates can use in addition to ours. */
 const builtInHelpers = ["if", "unless", "each", "with", "lookup", "log"];
@@ -39,7 +49,7 @@ export async function loadHandlebarsTemplate(
 		);
 	}
 
-	const engine = createEngine();
+	const engine = Handlebars.create();
 	const partials = collectPartials(name, text, config);
 	const combinedText = [text, ...Object.values(partials)].join("\n");
 	await preloadFunctions(combinedText);
@@ -54,12 +64,16 @@ export async function loadHandlebarsTemplate(
 	});
 
 	const goFunctions = createFunctions(recorder.context, config.functionDenylist);
-	const functions = new Map([...builtins, ...goFunctions]);
+	const functions = new Map([...builtins, ...goFunctions, ["printf", strictPrintf]]);
 	for (const shadowedName of shadowedFunctions) functions.delete(shadowedName);
 
 	const budget: LoopBudget = { iterationsLeft: iterationsMax };
+	const textOf = (partial: string | null | undefined) => (partial ? (partials[partial] ?? "") : text);
+	const onCall = ({ source, start }: Location) =>
+		recorder.beforeCall({ line: start.line, column: start.column + 1, text: textOf(source) });
+	const strictness = new Strictness();
 	const helpers = {
-		...functionHelpers(functions, recorder.beforeCall, budget),
+		...functionHelpers(functions, onCall, budget, strictness),
 		...scratchHelpers(recorder.context.scratch),
 		...logHelper(deps.log, name),
 		...blockHelpers(budget),
@@ -74,7 +88,9 @@ export async function loadHandlebarsTemplate(
 	};
 
 	const template = parse(name, text);
-	const parsedPartials = registerPartials(engine, partials, options);
+	const parsedPartials = registerPartials(engine, partials, (partial) => compile(engine, partial, options, strictness));
+	strictness.survey(template.program, /* isPartial */ false);
+	for (const program of parsedPartials.values()) strictness.survey(program, /* isPartial */ true);
 
 	// This must precede the compilation, which modifies the syntax tree.
 	const { errors, warnings } = findCallMistakes(
@@ -84,18 +100,11 @@ export async function loadHandlebarsTemplate(
 		config.forEach !== undefined,
 	);
 
-	// Warn once about each unknown field of a struct. A missing key in a map is normal, so it is not reported.
-	const reportedFields = new Set<string>();
-	const compiled = compile(engine, template, options, (parent, field) => {
-		const known = reportedFields.has(field) ? undefined : recordFields(parent);
-		if (known === undefined) return;
-
-		reportedFields.add(field);
-		deps.log.warn(`${name}: the field ${field} does not exist and is rendered as empty; ${fieldAdvice(field, known)}`);
-	});
+	const compiled = compile(engine, template, options, strictness);
 
 	// The compiler's errors come first, because an unknown helper can make its arguments look wrong.
-	if (errors[0] !== undefined) throw mistakeError(sourceName(name, errors[0].partial), errors[0]);
+	if (errors[0] !== undefined)
+		throw mistakeError(sourceName(name, errors[0].partial), textOf(errors[0].partial), errors[0]);
 	for (const { partial, line, reason } of warnings)
 		deps.log.warn(`${sourceName(name, partial)}, line ${line}: ${reason}`);
 
@@ -106,8 +115,8 @@ export async function loadHandlebarsTemplate(
 		functions: goFunctions,
 		async render(data) {
 			budget.iterationsLeft = iterationsMax;
-			const context = toPlainValue(data ?? new Map());
-			return withExecutionErrors(name, () => compiled(context));
+			const context = config.forEach === undefined ? noData : toPlainValue(data ?? new Map());
+			return withExecutionErrors(name, textOf, () => compiled(context));
 		},
 	};
 }
@@ -124,17 +133,26 @@ function sourceName(name: string, partial: string | undefined): string {
 function registerPartials(
 	engine: typeof Handlebars,
 	partials: Readonly<Record<string, string>>,
-	options: CompileOptions,
+	compilePartial: (partial: ParsedTemplate) => Handlebars.TemplateDelegate,
 ): ReadonlyMap<string, hbs.AST.Program> {
 	const programs = new Map<string, hbs.AST.Program>();
 	for (const [partial, source] of Object.entries(partials)) {
 		try {
-			const { program } = parse(`partial "${partial}"`, source);
-			programs.set(partial, program);
-			engine.registerPartial(partial, engine.compile(program, options));
+			const parsed = parse(`partial "${partial}"`, source, partial);
+			programs.set(partial, parsed.program);
+
+			let compiled: Handlebars.TemplateDelegate | undefined;
+			engine.registerPartial(partial, (context, options) => {
+				try {
+					compiled ??= compilePartial(parsed);
+				} catch (error) {
+					throw new PlacedError(undefined, errorMessage(error), error);
+				}
+				return compiled(context, options);
+			});
 		} catch (error) {
 			engine.registerPartial(partial, () => {
-				throw new HelperError(errorMessage(error), { cause: error });
+				throw new PlacedError(undefined, errorMessage(error), error);
 			});
 		}
 	}
@@ -142,7 +160,7 @@ function registerPartials(
 }
 
 /** Runs a rendering and converts any error to `TEMPLATE_EXECUTE`. */
-function withExecutionErrors<T>(name: string, run: () => T): T {
+function withExecutionErrors<T>(name: string, textOf: (partial: string | null | undefined) => string, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {
@@ -151,11 +169,16 @@ function withExecutionErrors<T>(name: string, run: () => T): T {
 			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${reason}`, { cause: error });
 		}
 
-		// The message of a `HelperError` already starts with the position.
-		const position = error instanceof HelperError ? "" : `:${errorLineNumber(error) ?? 0}: `;
-		throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${position}${errorMessage(error)}`, {
-			cause: error,
-		});
+		// The message of a `PlacedError` already starts with the position.
+		const line = errorLineNumber(error) ?? 0;
+		const position = error instanceof PlacedError ? "" : `:${line}: `;
+		const message = `${name}: execute: template: ${position}${errorMessage(error)}`;
+
+		const { source, start } = (error instanceof PlacedError && error.location) || {
+			start: { line, column: errorColumn(error) },
+		};
+		const place = toPlace(textOf(source), start.line, start.column);
+		throw Object.assign(new DiscoError("TEMPLATE_EXECUTE", message, { cause: error }), { place });
 	}
 }
 
@@ -171,14 +194,17 @@ function collectPartials(name: string, text: string, config: TemplateConfig): Re
 
 	const pending = [{ label: name, text }];
 	for (let source = pending.pop(); source !== undefined; source = pending.pop()) {
-		for (const partial of partialNames(source.label, source.text)) {
+		for (const [partial, { start }] of partialNames(source.label, source.text)) {
 			if (Object.hasOwn(found, partial)) continue;
 
 			const path = join(dirname(name), `${partial}.hbs`);
 			try {
 				found[partial] = configuredPartials.get(partial) ?? readSourceText(path);
 			} catch (error) {
-				throw new DiscoError("TEMPLATE_PARSE", `${name}: parse: partial "${partial}": ${errorMessage(error)}`);
+				const missing = `${path} does not exist; create it, or list the partial's file in partials`;
+				const reason = errorCode(error) === "ENOENT" ? missing : errorMessage(error);
+				const failure = new DiscoError("TEMPLATE_PARSE", `${name}: parse: partial "${partial}": ${reason}`);
+				throw Object.assign(failure, { place: toPlace(source.text, start.line, start.column) });
 			}
 			pending.push({ label: sourceName(name, partial), text: found[partial] ?? "" });
 		}

@@ -18,14 +18,18 @@ const visitOrder = Symbol("order");
  */
 const origin = Symbol("origin");
 
+/** The context from which a partial's context was copied, when the partial gets parameters. */
+const base = Symbol("base");
+
 interface WithMetadata {
+	[base]?: unknown;
 	[visitOrder]?: readonly string[];
 	[origin]?: GoValue;
 }
 
 /**
  * The prototype of converted objects. It has no properties that templates could reach. It defines only a string
- * conversion, so that printing an object yields `[object Object]` instead of throwing.
+ * conversion, so that `log` and the keys of `scratchSet` accept an object.
  */
 const plainPrototype: object = Object.create(null, { [Symbol.toPrimitive]: { value: () => "[object Object]" } });
 
@@ -109,12 +113,30 @@ export function keysInOrder(object: object): readonly string[] {
 	return (object as WithMetadata)[visitOrder] ?? Object.keys(object);
 }
 
+/** The context of a template without `for_each`. */
+export const noData: unknown = toPlainValue(new Map());
+
+/** Returns the context of a partial that gets parameters. It remains known which record it extends. */
+export function withParameters(context: unknown, parameters: object): unknown {
+	const fields = typeof context === "object" && context !== null ? Object.entries(context) : [];
+	return { ...Object.fromEntries(fields), ...parameters, [base]: withoutParameters(context) };
+}
+
+function withoutParameters(plain: unknown): unknown {
+	return (plain as WithMetadata | null | undefined)?.[base] ?? plain;
+}
+
+/** Returns whether a context has no data, apart from a partial's parameters. */
+export function isNoData(plain: unknown): boolean {
+	return withoutParameters(plain) === noData;
+}
+
 /**
  * Returns the field names of a value that was converted from a Go struct, such as a service instance. Returns undefined
  * for maps and other values, because their keys depend on the data.
  */
 export function recordFields(plain: unknown): readonly string[] | undefined {
-	const original = (plain as WithMetadata)[origin];
+	const original = (withoutParameters(plain) as WithMetadata)[origin];
 	const struct = original === undefined ? undefined : structTypeOf(original);
 	return struct && [...struct.fields.keys()];
 }

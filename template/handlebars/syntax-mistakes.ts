@@ -3,11 +3,14 @@
 
 export interface Mistake {
 	readonly line: number;
+	/** Starts at 0. */
+	readonly column?: number | undefined;
 	readonly reason: string;
 }
 
 interface Tag {
 	readonly line: number;
+	readonly column: number;
 	/** The character after the opening braces: `#` or `^` opens a block, and `/` closes one. */
 	readonly marker: string;
 	readonly name: string;
@@ -39,6 +42,22 @@ const goConstructs: readonly (readonly [RegExp, string])[] = [
 	[/\|/, 'nest calls instead of using a pipe, as in {{toUpper (key "name")}}'],
 ];
 
+/** Pairs the habits from other languages with the way to write them. */
+const otherHabits: readonly (readonly [RegExp, string])[] = [
+	[/[=!]=|\s[<>]=?\s/, "compare with eq, ne, lt, le, gt or ge before the values, as in {{#if (eq Port 80)}}"],
+	[/&&|\|\||\s!\w/, "combine conditions with and, or and not before the values, as in {{#if (and Tags (eq Port 80))}}"],
+	[/^\s*(?:elif|elsif|elseif)\s/, "write {{else if ...}}"],
+	[/^#\s*(?:for|foreach|range)\s/, 'write a loop as {{#each (service "web") as |instance|}} ... {{/each}}'],
+	[/\w\.Contains\s/, 'Handlebars has no methods; write (contains "blue" Tags)'],
+	[/\w\.\d|\w_(?![\w\s])/, "take an element with index, as in (index Tags 0), or write Tags.[0]"],
+	[/\)\.\w/, 'read a field of a result in a block, as in {{#with (index (service "web") 0)}}{{Address}}{{/with}}'],
+	[
+		/\s[+*/%]\s/,
+		"calculate with add, subtract, multiply and divide, as in {{add Port 1}}, and join strings with print",
+	],
+	[/(?<!^#?\s*(?:each|if|unless|with))\w\(/, 'put the name inside the parentheses of a call, as in (service "web")'],
+];
+
 /** Returns the first mistake in a text that Handlebars has rejected, or undefined if it is not a common one. */
 export function findSyntaxMistake(text: string): Mistake | undefined {
 	const openBlocks: Tag[] = [];
@@ -47,28 +66,32 @@ export function findSyntaxMistake(text: string): Mistake | undefined {
 	const describeUnclosed = (block: Tag, reason: string): Mistake => {
 		const end = goEnds.get(block);
 		return end === undefined
-			? { line: block.line, reason }
-			: { line: end.line, reason: goSyntax(`close the block with {{/${block.name}}} instead of {{end}}`) };
+			? { line: block.line, column: block.column, reason }
+			: {
+					line: end.line,
+					column: end.column,
+					reason: goSyntax(`close the block with {{/${block.name}}} instead of {{end}}`),
+				};
 	};
 
 	for (const tag of readTags(text)) {
 		if ("reason" in tag) return tag;
 
-		const { line, marker, name, code } = tag;
+		const { line, column, marker, name, code } = tag;
 		const reason = findMistakeInTag(tag);
-		if (reason !== undefined) return { line, reason };
+		if (reason !== undefined) return { line, column, reason };
 
 		const block = openBlocks.at(-1);
 		if (code.trim() === "end") goEnds.set(block, tag);
 
 		const isElse = marker === "^" ? name === "" : marker === "" && name === "else";
 		if (isElse && block === undefined)
-			return { line, reason: "{{else}} is outside of a block; open one with {{#if ...}}" };
+			return { line, column, reason: "{{else}} is outside of a block; open one with {{#if ...}}" };
 		if (!isElse && (marker === "#" || marker === "^")) openBlocks.push(tag);
 		if (marker !== "/") continue;
 
 		if (block === undefined)
-			return { line, reason: `{{/${name}}} closes no block; remove it, or add {{#${name} ...}}` };
+			return { line, column, reason: `{{/${name}}} closes no block; remove it, or add {{#${name} ...}}` };
 		if (block.name !== name) {
 			const advice = `add {{/${block.name}}}, or correct the name`;
 			return describeUnclosed(block, `{{#${block.name}}} is not closed before {{/${name}}} on line ${line}; ${advice}`);
@@ -94,6 +117,9 @@ function findMistakeInTag({ marker, name, code }: Tag): string | undefined {
 	const hasArguments = /\S\s+\S/.test(code);
 	if (marker === "" && blockOnlyHelpers.has(name) && hasArguments) return describeMissingHash(name);
 
+	const [, advice] = otherHabits.find(([pattern]) => pattern.test(withoutBlockParameters)) ?? [];
+	if (advice !== undefined) return advice;
+
 	const [, goAdvice] = goConstructs.find(([pattern]) => pattern.test(withoutBlockParameters)) ?? [];
 	if (goAdvice !== undefined) return goSyntax(goAdvice);
 
@@ -106,13 +132,16 @@ function findMistakeInTag({ marker, name, code }: Tag): string | undefined {
 function* readTags(text: string): Generator<Tag | Mistake> {
 	const starts = new RegExp(tagStarts);
 	let line = 1;
+	let column = 0;
 	let countedUpTo = 0;
 
 	for (let match = starts.exec(text); match !== null; match = starts.exec(text)) {
 		const opening = match[1];
 		if (opening === undefined) continue;
 
-		line += text.slice(countedUpTo, match.index).split("\n").length - 1;
+		const passed = text.slice(countedUpTo, match.index).split("\n");
+		line += passed.length - 1;
+		column = (passed.length > 1 ? 0 : column) + (passed.at(-1)?.length ?? 0);
 		countedUpTo = match.index;
 
 		tagContent.lastIndex = starts.lastIndex;
@@ -121,13 +150,13 @@ function* readTags(text: string): Generator<Tag | Mistake> {
 		const isTriple = opening.replace("~", "") === "{{{";
 		const isClosed = (isTriple ? /^\}~?\}\}/ : /^\}\}/).test(text.slice(end, end + 4));
 		if (!isClosed || content.startsWith("!--")) {
-			yield { line, reason: explainUnclosedTag(text.slice(starts.lastIndex), isTriple) };
+			yield { line, column, reason: explainUnclosedTag(text.slice(starts.lastIndex), isTriple) };
 			return;
 		}
 
 		const code = content.replace(literals, "_").replace(/~$/, "");
 		const [, marker = "", name = ""] = /^([#^/]?)[*>]?\s*([^\s~]*)/.exec(content) ?? [];
-		yield { line, marker, name, code };
+		yield { line, column, marker, name, code };
 		starts.lastIndex = end;
 	}
 }

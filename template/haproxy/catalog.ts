@@ -1,7 +1,7 @@
 import { type Client, watch } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { isDenial } from "../../protocol/tools/denial-tracker.ts";
-import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
+import type { Dependency, Fetched, Selection, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { EmptyHold } from "./empty-hold.ts";
 
 export interface FollowSettings {
@@ -24,6 +24,8 @@ export interface CatalogSettings extends FollowSettings {
 	/** Whether HAProxy had servers for this service before the first result arrived. */
 	readonly hadServers: boolean;
 	readonly onInstances: (records: readonly ServiceInstanceRecord[], index: number) => void;
+	/** Called with what the agent says about the filter: which instances do not match it, or why it is invalid. */
+	readonly onFilter?: (result: Selection | Error) => void;
 	/** Called when an empty result is held back because the agent may have lost its data (see `EmptyHold`). */
 	readonly onHeld: () => void;
 }
@@ -36,7 +38,15 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 	const hold = new EmptyHold(settings.clock, settings.emptyHoldMs, settings.hadServers);
 	settings.signal.addEventListener("abort", () => hold.cancel(), { once: true });
 
-	for await (const { value, index } of follow(settings)) {
+	for await (const fetched of follow(settings)) {
+		// The watch passes each result on as it is.
+		const { value, index, selection }: Fetched = fetched;
+		if (selection !== undefined) settings.onFilter?.(selection);
+		if (value instanceof Error) {
+			settings.onFilter?.(value);
+			continue;
+		}
+
 		const records = value as readonly ServiceInstanceRecord[];
 		if (hold.holdOrAccept(records.length, index, () => settings.onInstances(records, index))) settings.onHeld();
 	}

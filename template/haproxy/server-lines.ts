@@ -2,6 +2,7 @@ import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
+import type { Place } from "../gotmpl/index.ts";
 import type { BackendSpec } from "./backend.ts";
 import type { BackendPool, FileVersion } from "./backend-pool.ts";
 import { type ConfigFile, findSlotsReason, hashesServerIds, type ProxyLayout, parseConfigFile } from "./file-layout.ts";
@@ -24,6 +25,7 @@ export interface Call {
 	readonly lines: string;
 	/** Returns `SOURCE:LINE`. */
 	readonly position: () => string;
+	readonly place?: () => Place | undefined;
 }
 
 interface Options {
@@ -107,7 +109,7 @@ export class ServerLines {
 		const { file } = this.#options.disk();
 		const at = file.homes.findIndex(({ name }) => name === backend);
 
-		if (at >= 0 && !hasTrailingText(file, at)) throw new DiscoError("TEMPLATE_EXECUTE", message);
+		if (at >= 0 && !hasTrailingText(file, at)) throw errorAt(call, message);
 		this.#warnOnce(message);
 	}
 
@@ -181,12 +183,16 @@ function indexCalls(calls: readonly Call[]): ReadonlyMap<string, Call> {
 		byBackend.set(call.backend, other);
 		if (other.service === call.service) continue;
 
-		throw new DiscoError(
-			"TEMPLATE_EXECUTE",
+		throw errorAt(
+			call,
 			`${call.position()}: haproxyServers: backend ${call.backend} cannot follow ${JSON.stringify(call.service)}, because it already follows ${JSON.stringify(other.service)} (${other.position()}); use "range service" for the second service`,
 		);
 	}
 	return byBackend;
+}
+
+function errorAt(call: Call, message: string): DiscoError {
+	return Object.assign(new DiscoError("TEMPLATE_EXECUTE", message), { place: call.place?.() });
 }
 
 function firstLine(text: string): string {

@@ -2,7 +2,7 @@ import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { isMaintenanceCheck } from "../../protocol/api/maintenance.ts";
-import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
+import type { Dependency, Selection, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { type CatalogSettings, followInstances } from "./catalog.ts";
 import type { LeaseFilter } from "./lease-filter.ts";
 import type { AllowedInstances, ProtectionFilter } from "./protection.ts";
@@ -40,6 +40,10 @@ export class ServiceFeed {
 	index = 0;
 	/** The reason why the instances may be outdated. */
 	error: string | undefined;
+	/** Why the agent rejects the filter, if it does. */
+	rejection: Error | undefined;
+	/** What the filter has been applied to, and the instances that do not match it. */
+	selection: Selection | undefined;
 	readonly #options: Options;
 	readonly #abort = new AbortController();
 	readonly #logged = new BoundedMap<string, true>({ entriesMax: loggedMax });
@@ -54,11 +58,21 @@ export class ServiceFeed {
 			signal: this.#abort.signal,
 			onInstances: (records, index) => {
 				const isUnknown = this.#records === undefined && records.length === 0 && options.protection !== undefined;
-				if (isUnknown) this.#warn(`no service is named ${JSON.stringify(options.service)} yet`);
+				if (isUnknown && !this.selection?.leftOut.length)
+					this.#warn(`no service is named ${JSON.stringify(options.service)} yet`);
 
 				this.#records = records.filter((record) => !hasFailedInMaintenance(record));
 				this.index = index;
 				this.filter();
+			},
+			onFilter: (result) => {
+				if (!(result instanceof Error)) {
+					this.selection = result;
+					return;
+				}
+				this.rejection = result;
+				this.setError(result.message);
+				for (const listener of this.listeners) listener();
 			},
 			onError: (message) => this.setError(message),
 			onHeld: () => {

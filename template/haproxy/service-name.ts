@@ -1,4 +1,6 @@
 import { pause } from "../../lib/env/index.ts";
+import { errorCode } from "../../lib/errors.ts";
+import { joinFilter, splitFilter } from "../../protocol/catalog/instance-filter.ts";
 import {
 	type Dependency,
 	findNameProblem,
@@ -25,12 +27,13 @@ const emptyWaitMs = 5_000;
  * that name if it exists, and otherwise the service `api` with the tag `shop`. Error: `DEPENDENCY_FORMAT`.
  */
 export function instancesDependency(service: string): Dependency {
-	// The filter `any` selects instances in every health state.
-	const text = `${service}|any`;
-	const [, name = "", datacenter] = /^([^@~]*)(?:@([\w.-]+))?/.exec(service) ?? [];
+	const { selector, filter } = splitFilter(service);
+	// The status `any` selects instances in every health state.
+	const text = joinFilter(`${selector}|any`, filter);
+	const [, name = "", datacenter] = /^([^@~]*)(?:@([\w.-]+))?/.exec(selector) ?? [];
 	const hasStandardSyntax = isServiceText(text);
 	const isUnambiguous = hasStandardSyntax && !name.includes(".");
-	const needsLookup = !isUnambiguous && name !== "" && !service.includes("|");
+	const needsLookup = !isUnambiguous && name !== "" && !selector.includes("|");
 	if (!needsLookup) return serviceDependency(text);
 
 	const fallback = hasStandardSyntax ? serviceDependency(text) : namedServiceDependency(`any|${service}`);
@@ -77,13 +80,14 @@ export function calledInstancesDependency(text: string): Dependency {
 		};
 	}
 
-	const [, selector, filter = "any"] = /^([^@~|][^|]*)(?:\|([a-z,]+))?$/.exec(text) ?? [];
-	if (selector === undefined || !/[.@~|]/.test(text)) return named;
+	const { selector: head, filter: expression } = splitFilter(text);
+	const [, selector, filter = "any"] = /^([^@~|][^|]*)(?:\|([a-z,]+))?$/.exec(head) ?? [];
+	if (selector === undefined || (expression === undefined && !/[.@~|]/.test(text))) return named;
 
 	// A filter can only leave out more: critical instances never get requests, and those in maintenance always drain.
 	const statuses = [...filter.split(","), "maintenance"];
 	const isSelected = ({ Status }: ServiceInstanceRecord) => statuses.includes("any") || statuses.includes(Status);
-	const selected = instancesDependency(selector);
+	const selected = instancesDependency(joinFilter(selector, expression));
 	let isName = false;
 	return {
 		kind: "health.service",
@@ -96,11 +100,15 @@ export function calledInstancesDependency(text: string): Dependency {
 		async fetch(context, query) {
 			if (isName) return named.fetch(context, query);
 
-			const result = await named.fetch(context, { ...query, index: 0, waitMs: 0 });
-			isName = Array.isArray(result.value) && result.value.length > 0;
-			if (isName) return result;
+			const result = await named.fetch(context, { ...query, index: 0, waitMs: 0 }).catch((error: unknown) => {
+				// A token that may read only the selected service cannot have found this text in the catalog.
+				if (expression === undefined || errorCode(error) !== "READ_DENIED") throw error;
+			});
+			isName = Array.isArray(result?.value) && result.value.length > 0;
+			if (result && isName) return result;
 
 			const all = await selected.fetch(context, query);
+			if (all.value instanceof Error) return all;
 			return { ...all, value: (all.value as readonly ServiceInstanceRecord[]).filter(isSelected) };
 		},
 	};

@@ -2,7 +2,7 @@ import type { Client } from "../../client/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import type { Dependency } from "../dependencies/index.ts";
+import type { Dependency, Selection } from "../dependencies/index.ts";
 import type { Haproxy } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { SourceWatch } from "../render/hot-reload.ts";
@@ -47,13 +47,18 @@ export interface Dependencies {
 	readonly times: ChangeTimes | undefined;
 }
 
+export interface SessionWatches extends Watches {
+	/** Returns what the last response to a filter or a prepared query has left out. */
+	findSelection(id: string): Selection | undefined;
+}
+
 /** Everything that a prepared session consists of. */
 export interface PreparedSession extends Dependencies, LoadedUnits {
 	readonly renderingDeps: RenderingDependencies;
 	readonly program: Supervisor;
 	readonly health: WatchHealth;
 	readonly nginx: NginxWatch;
-	readonly watches: Watches;
+	readonly watches: SessionWatches;
 	readonly runner: Runner;
 	/** Set while the template sources are being watched. */
 	hotReload?: SourceWatch;

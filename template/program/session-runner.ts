@@ -1,6 +1,7 @@
 import { nodeClock, notifySystemdReady } from "../../lib/node/index.ts";
 import { createExecMark } from "../process/attempt-marks.ts";
 import type { Supervisor } from "../process/supervisor.ts";
+import { logWithExcerpt } from "../render/source-excerpt.ts";
 import { createNginxWatch } from "../report/nginx-watch.ts";
 import { createWatchHealth } from "../report/watch-health.ts";
 import { createRunner, type RunnerTemplate } from "../runner/index.ts";
@@ -51,7 +52,7 @@ export function createRunnerAndWatches(
 		execMark: createExecMark(config, nodeClock, (message) => log.warn(message)),
 		awaitsExec: config.exec?.mode === "command" || config.exec?.mode === "reload-word",
 		compat: config.compat,
-		onError: (error) => log.error(error.message),
+		onError: (error) => logWithExcerpt(log, error),
 		async onRendered(changed, isSkipped = false) {
 			const isFirst = !hasRendered;
 			hasRendered = true;

@@ -1,23 +1,27 @@
 import type { Client } from "../../client/index.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import type { Random } from "../../lib/env/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import type { SecretListener } from "../../lib/secrets/managed-secret.ts";
 import { createDenialTracker } from "../../protocol/tools/denial-tracker.ts";
-import type { Dependency, NomadRead } from "../dependencies/index.ts";
+import type { Dependency, NomadRead, Selection } from "../dependencies/index.ts";
 import { unknownServiceWarner } from "../report/unknown-services.ts";
 import type { WatchHealth } from "../report/watch-health.ts";
-import { createWatches, type Runner, type Watches } from "../runner/index.ts";
+import { createWatches, type Runner } from "../runner/index.ts";
 import { joinKeyReads } from "../sources/joined-key-reads.ts";
 import { joinServiceReads } from "../sources/joined-service-reads.ts";
 import { withSecrets } from "../sources/secret-watches.ts";
-import type { Dependencies, SessionOptions } from "./session-parts.ts";
+import type { Dependencies, SessionOptions, SessionWatches } from "./session-parts.ts";
 
 /**
  * Consul's default limit on connections per client, which is used to warn about too many watches. A disco agent has no
  * such limit.
  */
 const consulConnectionsMax = 200;
+
+/** The maximum number of filters and prepared queries whose rejected instances are kept for the status. */
+const selectionsMax = 10_000;
 
 /** Disables the jitter of retry delays. consul-template has no jitter, and the recorded tests measure these delays. */
 const noJitter: Random = { next: () => 1, bytes: nodeRandom.bytes };
@@ -29,7 +33,7 @@ export function createSessionWatches(
 	options: SessionOptions,
 	certificatePaths: readonly string[],
 	runner: () => Runner,
-): Watches {
+): SessionWatches {
 	let hasWarnedAboutLimit = false;
 	const warnAboutConnectionLimit = (count: number) => {
 		if (hasWarnedAboutLimit || count < consulConnectionsMax || config.compat) return;
@@ -75,12 +79,14 @@ export function createSessionWatches(
 		onFailure: (error) => runner().watchFailed(dependency, error),
 	});
 
+	const selections = new BoundedMap<string, Selection>({ entriesMax: selectionsMax });
 	const warnIfUnknown = joinsReads && config.routes === undefined ? unknownServiceWarner(client, log) : undefined;
 	const watches = createWatches({
 		clock: nodeClock,
 		random: config.compat ? noJitter : nodeRandom,
 		async fetch(dependency, query) {
 			const fetched = await dependency.fetch({ client: readClient, clock: nodeClock, nomad }, query);
+			if (fetched.selection !== undefined) selections.set(dependency.id, fetched.selection);
 			await warnIfUnknown?.(dependency, query, fetched);
 			return fetched;
 		},
@@ -126,7 +132,10 @@ export function createSessionWatches(
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),
 	});
 
-	return withSecrets(watches, secrets, createSecretListener, certificatePaths);
+	return {
+		...withSecrets(watches, secrets, createSecretListener, certificatePaths),
+		findSelection: (id) => selections.peek(id),
+	};
 }
 
 /** Returns a client that combines concurrent reads of keys and services into fewer requests. */

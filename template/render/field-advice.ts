@@ -1,18 +1,21 @@
 import { nearest } from "../../lib/text/nearest.ts";
-import { UnknownField } from "../gotmpl/index.ts";
 
 /** Returns advice for an unknown field: a suggested correction, or else the list of known fields. */
 export function fieldAdvice(name: string, known: readonly string[]): string {
-	const suggestion = known.find((field) => field.toLowerCase() === name.toLowerCase()) ?? nearest(name, known);
-	return suggestion === undefined ? `the available fields are ${known.join(", ")}` : `did you mean ${suggestion}?`;
-}
+	const lowerName = name.toLowerCase();
+	const isSame = (field: string) => field.toLowerCase() === lowerName;
+	const isSummary = known.length <= 3 && known.includes("Name") && known.includes("Tags");
 
-/**
- * Appends the result of `fieldAdvice` to the error of a Go template, if any error in its chain of causes is about an
- * unknown field.
- */
-export function addFieldAdvice(error: Error): void {
-	for (let { cause } = error; cause instanceof Error; { cause } = cause) {
-		if (cause instanceof UnknownField) error.message += `; ${fieldAdvice(cause.field, cause.known)}`;
-	}
+	const same = known.find(isSame);
+	if (same !== undefined) return `did you mean ${same}?`;
+	if (isSummary && ["Address", "Port", "HostPort", "ID", "ServiceMeta"].some(isSame))
+		return "the elements of services have only Name and Tags; pass the name to service to get the instances";
+	if (["HostPort", "SafeName"].some(isSame)) return 'only the elements of entriesFor have it, as in entriesFor "proxy"';
+
+	// The HTTP API says Meta and ServicePort, where an instance has ServiceMeta and Port.
+	const withoutService = (field: string) => field.toLowerCase().replace(/^service/, "");
+	// A short name is near to unrelated ones, such as Host to Port.
+	const candidates = name.length > 4 ? known : known.filter((field) => field[0]?.toLowerCase() === lowerName[0]);
+	const suggestion = known.find((field) => withoutService(field) === withoutService(name)) ?? nearest(name, candidates);
+	return suggestion === undefined ? `the available fields are ${known.join(", ")}` : `did you mean ${suggestion}?`;
 }

@@ -1,7 +1,8 @@
 import { DiscoError, type ErrorCode, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, isPure, isReadFunction, preloadFunctions } from "../functions/index.ts";
-import { type Budget, newBudget, parse, type Source } from "../gotmpl/index.ts";
+import { type Budget, newBudget, parse, type Source, strictPrintf } from "../gotmpl/index.ts";
+import { collectAdvice } from "./error-advice.ts";
 import { type Partial, readPartials } from "./partials.ts";
 import { createRecorder, type RenderingDependencies } from "./recorder.ts";
 import type { Renderer } from "./renderer.ts";
@@ -40,17 +41,18 @@ export async function loadGoTemplate(
 		},
 	});
 	const functions = createFunctions(recorder.context, config.functionDenylist);
+	if (!deps.compat) functions.set("printf", strictPrintf);
 	const missingKey = config.errorOnMissingKey ? ("error" as const) : ("zero" as const);
 
 	const { leftDelimiter, rightDelimiter } = config;
-	const syntax = { functions, leftDelimiter, rightDelimiter };
+	const syntax = { functions, leftDelimiter, rightDelimiter, isStrict: !deps.compat };
 	// Parse each partial separately, so that one with a syntax error can be left out instead of failing the whole
 	// template.
 	for (const partial of isolatesPartials ? partials : []) {
 		try {
 			parse({ ...syntax, name: partial.name, text: partial.text });
 		} catch (error) {
-			brokenPartials.set(partial.name, errorMessage(error));
+			brokenPartials.set(partial.name, errorMessage(error) + (error instanceof Error ? collectAdvice(error) : ""));
 		}
 	}
 

@@ -9,6 +9,7 @@ import type { TemplateConfig } from "../config/index.ts";
 import type { Template } from "../runner/index.ts";
 import { isPartial } from "./partials.ts";
 import type { Replaceable } from "./replaceable.ts";
+import { logWithExcerpt } from "./source-excerpt.ts";
 
 /** A file that has not changed for this long is assumed to be completely written. */
 const stableMs = 150;
@@ -83,7 +84,7 @@ export function watchSources(
 			// An empty text means that the template has never been loaded. The runner already reports that error, so do not
 			// log it twice.
 			if (isStartupCheck && entry.current().text === "") return;
-			log.error(`${errorMessage(error)}; keeping the previous template`);
+			logWithExcerpt(log, error, `${errorMessage(error)}; keeping the previous template`);
 			refuse(describeCause(error));
 		}
 	}

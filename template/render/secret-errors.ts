@@ -4,10 +4,11 @@ import type { Lookup, Rendering } from "../runner/index.ts";
 /**
  * Removes secrets from the error of an execution that used any. All quoted text in the error's reason is masked as
  * well, because one function may have transformed a secret, making it unrecognizable, before another function failed.
+ * Returns a function that removes the secrets from further texts.
  */
-export function redactError(error: Error, { used }: Rendering, lookup: Lookup): void {
+export function redactError(error: Error, { used }: Rendering, lookup: Lookup): (text: string) => string {
 	const secrets = used.filter(({ secret }) => secret !== undefined);
-	if (secrets.length === 0) return;
+	if (secrets.length === 0) return (text) => text;
 
 	const redactor = new Redactor();
 	for (const dependency of secrets) redactor.add(dependency.id, lookup(dependency)?.value, dependency.secret);
@@ -25,4 +26,5 @@ export function redactError(error: Error, { used }: Rendering, lookup: Lookup): 
 	// The location quotes the source, which may contain the `name=value` arguments of a write to Vault, so mask those
 	// values too.
 	error.message = location.replace(/"([\w-]+)=(?:[^"\\]|\\.)*"/g, `"$1=${redacted}"`) + redactor.redact(maskedReason);
+	return (text) => redactor.redact(text);
 }

@@ -12,11 +12,15 @@ import { parseSpecTime } from "./spec-time.ts";
 export interface SpecCase {
 	readonly name: string;
 	readonly template: TemplateConfig;
+	/** Whether the case has another template than its file, for which the shared data was not written. */
+	readonly replacesTemplate: boolean;
 	/**
 	 * The data by dependency ID. IDs have the form that appears in messages and in the output of `disco-template record`,
 	 * such as `kv.block(app/name)`.
 	 */
 	readonly data: Readonly<Record<string, unknown>>;
+	/** The IDs of the data that the case has itself. The rest is shared by all cases of its file. */
+	readonly ownIds: readonly string[];
 	readonly environment: Readonly<Record<string, string>>;
 	readonly nowMs: number;
 	readonly expected: Expected;
@@ -32,6 +36,8 @@ export interface Expected {
 	readonly files?: Readonly<Record<string, string>>;
 	/** Substrings that the text must contain. */
 	readonly contains: readonly string[];
+	/** Substrings that the text must not contain. */
+	readonly notContains: readonly string[];
 	/** A substring of the expected error message. */
 	readonly error?: string | undefined;
 	/** The IDs of the dependencies that the template must wait for. */
@@ -42,7 +48,18 @@ export interface Expected {
 
 const sharedKeys = ["template", "data", "environment", "time"];
 const fileKeys = [...sharedKeys, "cases"];
-const caseKeys = ["name", ...sharedKeys, "expect", "text", "files", "contains", "error", "waits", "check"];
+const caseKeys = [
+	"name",
+	...sharedKeys,
+	"expect",
+	"text",
+	"files",
+	"contains",
+	"not_contains",
+	"error",
+	"waits",
+	"check",
+];
 
 /** Creates the error for an invalid field. */
 type ErrorFactory = (reason: string) => DiscoError;
@@ -99,10 +116,13 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 		rejectUnknownKeys(node.value, caseKeys, invalidInCase);
 
 		const inherited = (key: string) => (member(node, key).value === undefined ? member(root, key) : member(node, key));
+		const ownData = await loadData(member(node, "data"), name);
 		cases.push({
 			name,
 			template: parseTemplateConfig(inherited("template").value, dir, invalidInCase),
-			data: { ...sharedData, ...(await loadData(member(node, "data"), name)) },
+			replacesTemplate: [root, node].every((each) => member(each, "template").value !== undefined),
+			data: { ...sharedData, ...ownData },
+			ownIds: Object.keys(ownData),
 			environment: {
 				...parseStringMap(member(root, "environment"), "environment", invalidInCase),
 				...parseStringMap(member(node, "environment"), "environment", invalidInCase),
@@ -132,6 +152,7 @@ function parseExpected(node: SpecValue, dir: string, invalid: ErrorFactory): Exp
 		file,
 		...(files.value === undefined ? {} : { files: parseStringMap(files, "files", invalid) }),
 		contains: parseStringList(member(node, "contains"), "contains", invalid),
+		notContains: parseStringList(member(node, "not_contains"), "not_contains", invalid),
 		error,
 		...(waits.value === undefined ? {} : { waits: parseStringList(waits, "waits", invalid) }),
 		check: parseBoolean(member(node, "check").value, "check", invalid),

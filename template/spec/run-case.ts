@@ -10,6 +10,7 @@ import { unifiedDiff } from "../publish/diff.ts";
 import { parseBundle } from "../render/bundle.ts";
 import { checkLimits } from "../render/limits.ts";
 import type { RenderingDependencies } from "../render/recorder.ts";
+import { excerptOf } from "../render/source-excerpt.ts";
 import { createPacer, type Lookup, type Rendering } from "../runner/index.ts";
 import { loadTemplate } from "../units/load-template.ts";
 import type { SpecCase } from "./read-spec.ts";
@@ -20,6 +21,8 @@ export interface CaseResult {
 	readonly failure: string | undefined;
 	/** The rendered text, if there is one. */
 	readonly text: string | undefined;
+	/** The IDs of the data that the template has asked for. */
+	readonly usedIds?: readonly string[];
 }
 
 /** Returns the template functions that read the balancer's routes, which `data` provides. */
@@ -30,7 +33,6 @@ const noAgent = new Error("test cases run without an agent");
 /** Renders one case without an agent, using only the case's own data, clock and environment. */
 export async function runCase(spec: SpecCase, routeFunctions: RouteFunctions): Promise<CaseResult> {
 	const { template: config, data, expected } = spec;
-	const failedResult = (failure: string, text?: string): CaseResult => ({ failure, text });
 
 	let rendering: Rendering;
 	try {
@@ -38,8 +40,15 @@ export async function runCase(spec: SpecCase, routeFunctions: RouteFunctions): P
 		const lookup: Lookup = ({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined);
 		rendering = await template.execute(lookup, createPacer(nodeClock));
 	} catch (error) {
-		return checkExpectedError(errorMessage(error), expected.error);
+		return checkExpectedError(error, expected.error);
 	}
+
+	return { ...(await judgeRendering(spec, rendering)), usedIds: rendering.used.map(({ id }) => id) };
+}
+
+async function judgeRendering(spec: SpecCase, rendering: Rendering): Promise<CaseResult> {
+	const { template: config, data, expected } = spec;
+	const failedResult = (failure: string, text?: string): CaseResult => ({ failure, text });
 
 	const missing = rendering.missing.map(({ id }) => id);
 	if (expected.waits !== undefined) {
@@ -54,7 +63,7 @@ export async function runCase(spec: SpecCase, routeFunctions: RouteFunctions): P
 			`the template waits for ${missing.join(", ")}, which the data does not contain; available data: ${formatKnownIds(data)}`,
 		);
 
-	if ("failed" in rendering.result) return checkExpectedError(rendering.result.failed.message, expected.error);
+	if ("failed" in rendering.result) return checkExpectedError(rendering.result.failed, expected.error);
 	const { text } = rendering.result;
 	if (expected.error !== undefined)
 		return failedResult(`rendered without the expected error "${expected.error}"`, text);
@@ -86,26 +95,36 @@ function passedResult(text?: string): CaseResult {
 }
 
 /**
- * Returns the result of a case whose template failed with `message`. The case passes if that contains the expected
+ * Returns the result of a case whose template has failed. The case passes if the message contains the expected
  * text.
  */
-function checkExpectedError(message: string, expectedText: string | undefined): CaseResult {
+function checkExpectedError(error: unknown, expectedText: string | undefined): CaseResult {
+	const message = errorMessage(error);
 	if (expectedText !== undefined && message.includes(expectedText)) return passedResult();
-	return {
-		failure: expectedText === undefined ? message : `expected the error "${expectedText}", got "${message}"`,
-		text: undefined,
-	};
+
+	const summary = expectedText === undefined ? message : `expected the error "${expectedText}", got "${message}"`;
+	return { failure: [summary, ...excerptOf(error)].join("\n"), text: undefined };
 }
 
 function formatKnownIds(data: SpecCase["data"]): string {
 	return Object.keys(data).sort().join(", ") || "none";
 }
 
-/** Describes how the text differs from the expectation. Returns an empty string if it matches. */
-function textDifference({ expected }: SpecCase, text: string): string {
+/** Describes which substrings are missing or forbidden. Returns an empty string if there are none. */
+function substringDifference({ expected }: SpecCase, text: string): string {
+	const list = (parts: readonly string[]) => parts.map((part) => JSON.stringify(part)).join(", ");
 	const absent = expected.contains.filter((part) => !text.includes(part));
-	if (absent.length > 0)
-		return `the output does not contain ${absent.map((part) => JSON.stringify(part)).join(", ")}:\n${text}`;
+	if (absent.length > 0) return `the output does not contain ${list(absent)}:\n${text}`;
+
+	const forbidden = expected.notContains.filter((part) => text.includes(part));
+	return forbidden.length > 0 ? `the output contains ${list(forbidden)}, but must not:\n${text}` : "";
+}
+
+/** Describes how the text differs from the expectation. Returns an empty string if it matches. */
+function textDifference(spec: SpecCase, text: string): string {
+	const { expected } = spec;
+	const difference = substringDifference(spec, text);
+	if (difference !== "") return difference;
 	if (expected.text !== undefined) return unifiedDiff("expected", expected.text, text);
 	return expected.file === undefined ? "" : `${expected.file} does not exist; run with -update to create it`;
 }
@@ -114,8 +133,13 @@ function textDifference({ expected }: SpecCase, text: string): string {
  * Returns the diffs between the expected files and those of a `for_each` template, or an empty string if they match.
  * `bundle` is the template's output, which encodes all of its files in one text.
  */
-function filesDifference({ expected }: SpecCase, bundle: string): string {
+function filesDifference(spec: SpecCase, bundle: string): string {
+	const { expected } = spec;
 	const actualFiles = new Map(parseBundle(bundle).map(({ destination, text }) => [destination, text]));
+	const difference = substringDifference(spec, [...actualFiles.values()].join("\n"));
+	const hasOnlySubstrings = expected.files === undefined && expected.contains.length + expected.notContains.length > 0;
+	if (difference !== "" || hasOnlySubstrings) return difference;
+
 	const expectedFiles = expected.files ?? {};
 	const names = [...new Set([...actualFiles.keys(), ...Object.keys(expectedFiles)])].sort();
 	return names.map((name) => unifiedDiff(name, expectedFiles[name], actualFiles.get(name))).join("");

@@ -144,3 +144,31 @@ describe("tests of templates", () => {
 		expect(existsSync(join(dir, "none"))).toBe(false);
 	});
 });
+
+describe("forbidden texts and unread data", () => {
+	it.each([
+		["- { name: n, not_contains: [db, 10.0.0.2] }", 0, "ok    n"],
+		["- { name: n, not_contains: 10.0.0.1 }", 1, 'the output contains "10.0.0.1", but must not'],
+		["- { name: n, data: { kv.block(b): x } }", 1, "the template never reads kv.block(b)"],
+		["- { name: n, data: { routes.default-protection: open } }", 0, "ok    n"],
+		['- { name: n, template: { contents: "{{ key `c` }}" }, data: { kv.block(b): x }, waits: kv.block(c) }', 0, "ok"],
+		[
+			'- { name: n, template: { contents: "{{ .Port }}", destination: "/{{ .Port }}", for_each: service "web" }, not_contains: "80" }',
+			1,
+			'the output contains "80"',
+		],
+	])("%s exits with %i", async (line, code, text) => {
+		expect(await run(`${head}  ${line}\n`)).toEqual({ code, printed: expect.stringContaining(text) });
+	});
+
+	it("needs one case that reads the shared data", async () => {
+		const spec = `${head.replace("cases:", "  kv.block(b): x\ncases:")}  - { name: n }\n`;
+		expect(await run(spec)).toEqual({ code: 1, printed: expect.stringContaining("never reads kv.block(b)") });
+		expect((await run(`${spec}  - { name: b, template: { contents: "{{ key \`b\` }}" } }\n`)).code).toBe(0);
+	});
+
+	it("lets no update hide a forbidden text", async () => {
+		const { code } = await run(`${head}  - { name: n, expect: out.txt, not_contains: me }\n`, "-update");
+		expect(code).toBe(1);
+	});
+});

@@ -4,8 +4,9 @@ import { flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { showInvisible } from "../../lib/text/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
 import { junitReport, type Outcome } from "./junit.ts";
-import { readSpec } from "./read-spec.ts";
-import { type RouteFunctions, runCase } from "./run-case.ts";
+import { readSpec, type SpecCase } from "./read-spec.ts";
+import { type CaseResult, type RouteFunctions, runCase } from "./run-case.ts";
+import { findUnreadCaseData, findUnreadSharedData, type Run } from "./unread-data.ts";
 
 const flags = {
 	junit: { kind: "string", usage: "Write the results to this file in JUnit format", placeholder: "path" },
@@ -43,27 +44,41 @@ export async function testCommand(
 		throw new DiscoError("FLAG_VALUE_MISSING", "test: specify a file with test cases, such as haproxy.test.yaml");
 
 	const outcomes: Outcome[] = [];
+	const report = (outcome: Outcome) => {
+		outcomes.push(outcome);
+		printOutcome(outcome, print);
+	};
+
 	for (const file of files) {
+		const runs: Run[] = [];
 		for (const spec of await readSpec(file)) {
-			const { failure, text } = await runCase(spec, routeFunctions);
-
-			const expectedFile = spec.expected.file;
-			const hasExpectedFile = expectedFile !== undefined;
-			const failedWithOutput = text !== undefined && failure !== undefined;
-			const updatesFile = values.update === true && hasExpectedFile && failedWithOutput;
-			if (updatesFile) writeFileSync(expectedFile, bytesOfText(text));
-
-			// A case whose expected file was just updated counts as passed.
-			const outcome: Outcome = { file, name: spec.name, failure: updatesFile ? undefined : failure };
-			outcomes.push(outcome);
-			printOutcome(outcome, print);
+			const first = await runCase(spec, routeFunctions);
+			const result = values.update === true ? await updateExpectedFile(spec, first, routeFunctions) : first;
+			runs.push({ spec, result });
+			report({ file, name: spec.name, failure: result.failure ?? findUnreadCaseData({ spec, result }) });
 		}
+
+		const failure = findUnreadSharedData(runs);
+		if (failure !== undefined) report({ file, name: "the data of all cases", failure });
 	}
 
 	const failedCount = outcomes.filter(({ failure }) => failure !== undefined).length;
 	print(`${outcomes.length - failedCount} passed, ${failedCount} failed\n`);
 	if (values.junit !== undefined) writeFileSync(values.junit, junitReport(outcomes));
 	return failedCount === 0 ? 0 : 1;
+}
+
+/** Writes the output of a failed case to its expected file. The case's other expectations must still hold. */
+async function updateExpectedFile(
+	spec: SpecCase,
+	result: CaseResult,
+	routeFunctions: RouteFunctions,
+): Promise<CaseResult> {
+	const { failure, text } = result;
+	if (spec.expected.file === undefined || failure === undefined || text === undefined) return result;
+
+	writeFileSync(spec.expected.file, bytesOfText(text));
+	return runCase({ ...spec, expected: { ...spec.expected, file: undefined, text: undefined } }, routeFunctions);
 }
 
 const lineStarts = /^/gm;

@@ -3,12 +3,13 @@ import { showInvisible } from "../../lib/text/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { preloadFunctions } from "../functions/index.ts";
 import { endLastSection } from "../haproxy/index.ts";
-import { addFieldAdvice } from "../render/field-advice.ts";
+import { collectAdvice } from "../render/error-advice.ts";
 import { forEachTemplate } from "../render/for-each.ts";
 import { loadGoTemplate } from "../render/go-template.ts";
 import type { RenderingDependencies } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { redactError } from "../render/secret-errors.ts";
+import { attachExcerpt } from "../render/source-excerpt.ts";
 import { readExactSourceText, readSourceText } from "../render/source-text.ts";
 import type { Template } from "../runner/index.ts";
 import { withFunctionAdvice } from "./function-advice.ts";
@@ -19,6 +20,9 @@ import { withoutValueMarks } from "./value-marks.ts";
  * source) and `TEMPLATE_PARSE`. Each message begins with the source.
  */
 export async function loadTemplate(config: TemplateConfig, deps: RenderingDependencies): Promise<Template> {
+	// consul-template has no Handlebars, so there are no texts to keep.
+	const explainsErrors = !deps.compat || config.engine === "handlebars";
+
 	try {
 		const template = await parseTemplate(config, deps);
 		return {
@@ -26,9 +30,13 @@ export async function loadTemplate(config: TemplateConfig, deps: RenderingDepend
 			execute: async (lookup, pacer) => {
 				const rendering = await template.execute(lookup, pacer);
 				if ("failed" in rendering.result) {
-					if (!deps.compat) addFieldAdvice(rendering.result.failed);
-					redactError(rendering.result.failed, rendering, lookup);
-					showInvisibleIn(rendering.result.failed);
+					const { failed } = rendering.result;
+					const redact = redactError(failed, rendering, lookup);
+					if (explainsErrors) {
+						failed.message += redact(collectAdvice(failed, { used: rendering.used, lookup }));
+						attachExcerpt(failed, redact);
+					}
+					showInvisibleIn(failed);
 				}
 
 				return deps.compat ? rendering : withoutValueMarks(rendering, lookup);
@@ -36,7 +44,10 @@ export async function loadTemplate(config: TemplateConfig, deps: RenderingDepend
 		};
 	} catch (error) {
 		if (error instanceof Error) {
-			if (!deps.compat) error.message = await withFunctionAdvice(error.message);
+			if (explainsErrors) {
+				error.message = await withFunctionAdvice(error.message + collectAdvice(error), config.engine);
+				attachExcerpt(error);
+			}
 			showInvisibleIn(error);
 		}
 		throw error;

@@ -69,14 +69,14 @@ test.each([
 	["-template 't:out:./t now'", /chmod \+x \.\/t/],
 	["-template t:out -exec ./reload", /Windows line endings/],
 ])("%s", async (args, message) => {
-	file("t", '{{ service "shpo" }}');
+	file("t", '{{ len (service "shpo") }}');
 	file("field", '{{ range service "shop" }}{{ .Adress }}{{ end }}');
 	file("t.hbs", '{{#each (service "shop")}}{{port}}{{/each}}');
 	file("reload", "#!/usr/bin/env sh\r\n");
 	chmodSync(path("reload"), 0o755);
 
 	expect((await shell(`$T -once ${args}`)).stderr).toMatch(message);
-	expect(content("t")).toBe('{{ service "shpo" }}');
+	expect(content("t")).toBe('{{ len (service "shpo") }}');
 });
 
 test("accepts the loose forms of consul-template's files, and names what has no effect", async () => {

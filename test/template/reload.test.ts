@@ -86,7 +86,7 @@ describe("working on templates", () => {
 		);
 		file("parts/head.tpl", '{{ define "head" }}{{ end');
 		await eventually("refused", () =>
-			started.output().includes("head.tpl:1: unclosed action; keeping the previous template"),
+			started.output().includes("head.tpl:1: unclosed action; the action is not closed; add }}; keeping the previous"),
 		);
 		file("parts/head.tpl", '{{ define "head" }}new {{ . }}{{ end }}{{ define "late" }}now{{ end }}');
 		file("parts/foot.hbs", "new {{x}}");

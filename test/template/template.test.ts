@@ -268,7 +268,8 @@ describe("errors are one line with the problem and its place", () => {
 		const result = await once(...given);
 		expect(result.exitCode).toBe(exitCode);
 		expect(result.stderr).toContain(message);
-		expect(result.stderr.trim().split("\n")).toHaveLength(1);
+		// A template's error is followed by its source line and the mark.
+		expect(result.stderr.trim().split("\n")).toHaveLength(message.startsWith("t.ctmpl") ? 3 : 1);
 		if (existsSync(path("out"))) expect(content("out")).toBe("last good");
 	});
 

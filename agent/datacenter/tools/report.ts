@@ -75,7 +75,10 @@ const diffMax = 16_000;
 /** The maximum number of problems per tool. The rest are dropped. */
 const problemsMax = 20;
 
-const useBody = objectOf({ Kind: text, Name: text, Tag: text, Statuses: text }, { ignoreUnknown: true });
+const useBody = objectOf(
+	{ Kind: text, Name: text, Tag: text, OtherTags: listOf(text), Selector: text, Statuses: text },
+	{ ignoreUnknown: true },
+);
 
 const instanceBody = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
 const problemBody = objectOf(
@@ -90,7 +93,7 @@ const fileBody = objectOf(
 		State: text,
 		WaitsFor: listOf(text),
 		Uses: listOf(useBody),
-		LeftOut: listOf(objectOf({ Node: text, ID: text, Reason: text }, { ignoreUnknown: true })),
+		LeftOut: listOf(objectOf({ Node: text, ID: text, Reason: text, Selector: text }, { ignoreUnknown: true })),
 		NamesServices: boolean,
 		IsUnknown: boolean,
 		HasProxyProblem: boolean,
@@ -277,10 +280,11 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 			WaitsFor: (each.WaitsFor ?? []).map(truncateText),
 			Uses: (each.Uses ?? []).map(toUse),
 			...(each.LeftOut && {
-				LeftOut: each.LeftOut.slice(0, leftOutMax).map(({ Node, ID, Reason }) => ({
+				LeftOut: each.LeftOut.slice(0, leftOutMax).map(({ Node, ID, Reason, Selector }) => ({
 					Node: truncateText(Node),
 					ID: truncateText(ID),
 					Reason: truncateText(Reason),
+					...(Selector && { Selector: truncateText(Selector) }),
 				})),
 			}),
 			...(each.NamesServices && { NamesServices: true }),
@@ -413,6 +417,8 @@ function toUse(input: ReturnType<typeof useBody> | undefined): Use {
 		Kind: kinds.find((kind) => kind === input?.Kind) ?? "key",
 		Name: truncateText(input?.Name),
 		...(input?.Tag && { Tag: truncateText(input.Tag) }),
+		...(input?.OtherTags && { OtherTags: input.OtherTags.map(truncateText) }),
+		...(input?.Selector && { Selector: truncateText(input.Selector) }),
 		...(input?.Statuses && { Statuses: truncateText(input.Statuses) }),
 	};
 }

@@ -45,6 +45,7 @@ const environment: Target = { ...forAllNames(variableNames), address: "host", om
 const document: Target = { ...forAllNames(anyNames), address: "host", omitsClashes: true, nestsKeys: true };
 
 const targets: Readonly<Record<string, Target>> = {
+	proxy: { ...proxy, instances: serverNames, address: "host" },
 	haproxy: { ...proxy, instances: serverNames, address: "host", proxy: "haproxy" },
 	nginx: { ...proxy, address: "resolved", proxy: "nginx" },
 	iptables: { ...proxy, address: "ipv4" },
@@ -70,7 +71,8 @@ export const rulesThatWarn: ReadonlySet<NameRule> = new Set([hostNames, serverNa
 export function findTarget(name: string): Target {
 	const target = Object.hasOwn(targets, name) ? targets[name] : undefined;
 	if (target !== undefined) return target;
+	const valid = `valid targets are ${Object.keys(targets).sort().join(", ")}`;
 	throw new Error(
-		`unknown target ${JSON.stringify(name)}; valid targets are ${Object.keys(targets).sort().join(", ")}`,
+		`unknown target ${JSON.stringify(name)}; ${valid}; use proxy for any other program that forwards clients`,
 	);
 }
