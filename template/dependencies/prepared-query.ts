@@ -35,7 +35,7 @@ export function preparedQueryDependency(name: string): Dependency {
 		watched = answer?.Service === service ? { service, index: local.index } : undefined;
 		if (answer === undefined) return {};
 
-		const value = toInstanceRecords(answer.Nodes ?? [], { statuses: ["any"] });
+		const value = toInstanceRecords(answer.Nodes, { statuses: ["any"] });
 		// If the query has just been changed to another service, the next read describes that one.
 		return { value, ...(watched && { selection: describeAnswer(name, answer, local.value) }) };
 	}
@@ -58,7 +58,9 @@ export function preparedQueryDependency(name: string): Dependency {
 
 async function execute(client: Client, name: string, signal: AbortSignal): Promise<PreparedQueryAnswer | undefined> {
 	try {
-		return (await client.preparedQuery.execute(name, { signal })).value;
+		const { value } = await client.preparedQuery.execute(name, { signal });
+		// Unlike the health endpoint, this one returns null for an empty list.
+		return { ...value, Nodes: (value.Nodes ?? []).map((entry) => ({ ...entry, Checks: entry.Checks ?? [] })) };
 	} catch (error) {
 		if (isHttpStatus(error, 404)) return undefined;
 		throw error;
@@ -68,7 +70,7 @@ async function execute(client: Client, name: string, signal: AbortSignal): Promi
 /** Lists the healthy instances of this datacenter that the query has not returned. */
 function describeAnswer(name: string, answer: PreparedQueryAnswer, local: readonly ServiceEntry[]): Selection {
 	const keyOf = ({ Node, Service }: ServiceEntry) => `${Node.Node}/${Service.ID}`;
-	const returned = new Set(answer.Failovers > 0 ? [] : (answer.Nodes ?? []).map(keyOf));
+	const returned = new Set(answer.Failovers > 0 ? [] : answer.Nodes.map(keyOf));
 	const isHealthy = ({ Checks }: ServiceEntry) => ["passing", "warning"].includes(worstStatus(Checks));
 
 	return toSelection(

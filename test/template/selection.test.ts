@@ -61,6 +61,15 @@ describe.each(agentKinds)("with %s", (kind, start) => {
 		expect(await outcome(process.execPath, ["dist/disco-env.js", ...args])).toMatchObject({ stdout: "2\n" });
 	});
 
+	test("a prepared query can return an instance without checks, or none", async () => {
+		await agent.client.catalog.register({ Node: "outside", Address: "10.0.0.9", Service: { Service: "db", Port: 5 } });
+		for (const Name of ["db", "none"]) await agent.client.preparedQuery.create({ Name, Service: { Service: Name } });
+
+		const t = ports('preparedQuery "db"') + ports('preparedQuery "none"');
+		expect(await run("-once", ...toArguments({ t }))).toMatchObject({ exitCode: 0 });
+		expect(content("t.out")).toBe("5 ");
+	});
+
 	test.each(["service", "haproxyServers"])("an invalid filter fails its call of %s", async (name) => {
 		const call = `{{ if ${name} "web where ServiceMeta.version == 2" }}{{ end }}`;
 		const { exitCode, stderr } = await run("-once", ...toArguments({ t: call }));
