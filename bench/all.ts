@@ -23,6 +23,7 @@ const parts = [
 	"edge-scale",
 	"agent template",
 	"secrets",
+	"secret-keys",
 	"agent server client",
 	"agent large",
 	"agent kv-put-1 kv-put-64 dns-a dns-srv-10 wake-5000",

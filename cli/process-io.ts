@@ -24,6 +24,9 @@ export const processIo: CommandIo = {
 
 		return chunks.takeAll();
 	},
+	async askHidden(prompt) {
+		return process.stdin.isTTY ? (await import("./input/hidden-prompt.ts")).askHidden(prompt, process) : undefined;
+	},
 	env: process.env,
 	// Scripts and Compose projects often start a command together with the agent, which takes longer to start.
 	startWaitMs: 2_000,

@@ -53,6 +53,7 @@ export {
 	type KvDeleteOptions,
 	type KvOriginOptions,
 	type KvPutOptions,
+	type KvReadOptions,
 	kvBytes,
 	kvText,
 } from "./kv.ts";

@@ -30,21 +30,28 @@ export interface KvPageOptions extends ReadOptions {
 	readonly limit?: number;
 }
 
+type ImportedPair = Pick<KvPair, "Key" | "Value" | "Flags" | "Secret">;
+
 /** disco only: paginated key listings, and atomic changes to several keys. */
 export interface KvChangesClient {
 	/** Lists the keys and directories directly below a prefix, or searches all keys below it. */
 	page(prefix: string, options?: KvPageOptions): Promise<ReadResult<KvPage>>;
 	/** Copies a key, or everything below a prefix, including the flags. */
 	copy(from: string, to: string, options?: KvCopyOptions): Promise<KvChanges>;
-	/** Writes entries in the form that `list` returns, optionally adding a prefix to their keys. */
+	/**
+	 * Writes entries in the form that `list` returns, optionally adding a prefix to their keys. An entry with `Secret`
+	 * becomes a secret.
+	 */
 	import(
-		entries: readonly Pick<KvPair, "Key" | "Value" | "Flags">[],
+		entries: readonly ImportedPair[],
 		options?: KvChangeOptions & { readonly prefix?: string; readonly overwrite?: boolean },
 	): Promise<KvChanges>;
 	/** Deletes keys. A name that ends in `/` includes everything below it. */
 	deleteAll(names: readonly string[], options?: KvChangeOptions): Promise<KvChanges>;
 	/** Restores all keys that were written at an index to their previous state. */
 	undo(index: number, options?: KvChangeOptions): Promise<KvChanges>;
+	/** Restores the value that a key got at an index, also that of a secret, if the key's `ModifyIndex` is `cas`. */
+	rollback(key: string, index: number, options: KvChangeOptions & { readonly cas: number }): Promise<KvChanges>;
 	/** Checks a value for syntax errors. Nothing is written. */
 	check(
 		value: string | Uint8Array,
@@ -54,8 +61,10 @@ export interface KvChangesClient {
 }
 
 /** Encodes an entry as JSON by hand, because `JSON.stringify` does not support bigint flags. */
-function encodeEntry({ Key, Value, Flags }: Pick<KvPair, "Key" | "Value" | "Flags">): string {
-	return `{"key":${JSON.stringify(Key)},"flags":${Flags},"value":${JSON.stringify(Value ?? "")}}`;
+function encodeEntry({ Key, Value, Flags, Secret }: ImportedPair): string {
+	// A masked secret keeps its null, which the agent rejects.
+	const content = Secret ? `${JSON.stringify(Value)},"secret":true` : JSON.stringify(Value ?? "");
+	return `{"key":${JSON.stringify(Key)},"flags":${Flags},"value":${content}}`;
 }
 
 export function createKvChangesClient(requester: Requester): KvChangesClient {
@@ -81,11 +90,13 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 			sendChange(kvPath(from, "disco/kv-copy"), options, {
 				query: { to, recurse: options.recurse, move: options.move, overwrite: options.overwrite },
 			}),
-		import: (entries, options = {}) =>
-			sendChange(kvPath(options.prefix ?? "", "disco/kv-import"), options, {
+		import(entries, options = {}) {
+			const endpoint = entries.some(({ Secret }) => Secret) ? "disco/kv-import-secrets" : "disco/kv-import";
+			return sendChange(kvPath(options.prefix ?? "", endpoint), options, {
 				query: { overwrite: options.overwrite },
 				body: `[${entries.map(encodeEntry).join(",")}]`,
-			}),
+			});
+		},
 		deleteAll: (names, options = {}) => sendChange("/v1/disco/kv-delete", options, { body: JSON.stringify(names) }),
 		async check(value, as, options = {}) {
 			const request = { method: "PUT", path: "/v1/disco/kv-check", query: { as }, body: value, isRead: true };
@@ -93,5 +104,7 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 			return (JSON.parse(response.body.toString("utf8")) as KvCheck).Errors;
 		},
 		undo: (index, options = {}) => sendChange("/v1/disco/kv-undo", options, { query: { index } }),
+		rollback: (key, index, options) =>
+			sendChange(kvPath(key, "disco/kv-rollback"), options, { query: { index, cas: options.cas } }),
 	};
 }

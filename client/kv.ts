@@ -1,5 +1,6 @@
 import { DiscoError } from "../lib/errors.ts";
 import type { KvPair, KvRevision } from "../protocol/api/index.ts";
+import { isHttpStatus } from "./errors.ts";
 import { parseWithFlags } from "./flags-json.ts";
 import {
 	callOptions,
@@ -30,6 +31,16 @@ export interface KvPutOptions extends CallOptions, KvOriginOptions {
 	readonly acquire?: string;
 	/** Releases the lock that the session with this ID holds on the key. */
 	readonly release?: string;
+	/**
+	 * disco only: true marks the key as a secret, which the servers store encrypted, and false removes the mark. Without
+	 * this option, the mark stays as it is.
+	 */
+	readonly secret?: boolean;
+}
+
+export interface KvReadOptions extends ReadOptions {
+	/** disco only: returns secrets without their values, even if they cannot be decrypted. */
+	readonly mask?: boolean;
 }
 
 export interface KvDeleteOptions extends CallOptions, KvOriginOptions {
@@ -42,11 +53,11 @@ export interface KvDeleteOptions extends CallOptions, KvOriginOptions {
 /** `/v1/kv`: keys and values. Pass keys as they are; the client URL-encodes them. */
 export interface KvClient {
 	/** Returns an entry, or undefined if the key does not exist. */
-	get(key: string, options?: ReadOptions): Promise<ReadResult<KvPair | undefined>>;
+	get(key: string, options?: KvReadOptions): Promise<ReadResult<KvPair | undefined>>;
 	/** Returns the value as bytes, or undefined if the key does not exist. */
 	raw(key: string, options?: ReadOptions): Promise<ReadResult<Buffer | undefined>>;
 	/** Lists all entries whose keys start with `prefix`, sorted by key. */
-	list(prefix: string, options?: ReadOptions): Promise<ReadResult<readonly KvPair[]>>;
+	list(prefix: string, options?: KvReadOptions): Promise<ReadResult<readonly KvPair[]>>;
 	/**
 	 * Lists only the keys. With `separator`, each key is cut off after the first separator that follows the prefix, like
 	 * a directory listing.
@@ -57,7 +68,8 @@ export interface KvClient {
 	/** disco only: lists the keys below a prefix that have a history, including deleted ones. */
 	historyKeys(prefix: string, options?: ReadOptions): Promise<ReadResult<readonly string[]>>;
 	/**
-	 * Writes a key. Returns false if the condition (`cas`, `acquire` or `release`) was not met. Error: `KV_KEY_EMPTY`.
+	 * Writes a key. Returns false if the condition (`cas`, `acquire` or `release`) was not met. Errors: `KV_KEY_EMPTY`,
+	 * and `NOT_SUPPORTED` if the agent has no secret keys.
 	 */
 	put(key: string, value: string | Uint8Array, options?: KvPutOptions): Promise<boolean>;
 	/** Deletes a key. Returns false only if `cas` was not met. */
@@ -65,8 +77,8 @@ export interface KvClient {
 }
 
 export function createKvClient(requester: Requester): KvClient {
-	const readPairs = (prefix: string, query: Readonly<Record<string, QueryValue>>, options?: ReadOptions) =>
-		readOptional<readonly KvPair[]>(requester, kvPath(prefix), options, query, (text) =>
+	const readPairs = (prefix: string, query: Readonly<Record<string, QueryValue>>, options?: KvReadOptions) =>
+		readOptional<readonly KvPair[]>(requester, kvPath(prefix), options, { ...query, mask: options?.mask }, (text) =>
 			parseWithFlags<readonly KvPair[]>(text, kvPath(prefix)),
 		);
 
@@ -96,22 +108,28 @@ export function createKvClient(requester: Requester): KvClient {
 			return toReadResult(response, parseWithFlags<readonly KvRevision[]>(response.body.toString("utf8"), path));
 		},
 		historyKeys: async (prefix, options = {}) => read(requester, kvPath(prefix, "disco/kv-history-keys"), options),
-		put: async (key, value, options = {}) =>
-			writeKey(requester, "PUT", requireKey(key), options, {
-				body: value,
-				query: {
-					flags: options.flags,
-					cas: options.cas,
-					acquire: options.acquire,
-					release: options.release,
-					...originQuery(options),
-				},
-			}),
+		async put(key, value, options = {}) {
+			const { flags, cas, acquire, release, secret } = options;
+			const query = { flags, cas, acquire, release, ...originQuery(options) };
+			if (secret === undefined)
+				return writeKey(requester, "PUT", kvPath(requireKey(key)), options, { body: value, query });
+
+			const path = kvPath(requireKey(key), "disco/kv-secret");
+			return writeKey(requester, "PUT", path, options, { body: value, query: { ...query, plain: !secret } }).catch(
+				explainMissingSecrets,
+			);
+		},
 		delete: async (key, options = {}) =>
-			writeKey(requester, "DELETE", options.recurse === true ? key : requireKey(key), options, {
+			writeKey(requester, "DELETE", kvPath(options.recurse === true ? key : requireKey(key)), options, {
 				query: { recurse: options.recurse, cas: options.cas, ...originQuery(options) },
 			}),
 	};
+}
+
+function explainMissingSecrets(error: unknown): never {
+	if (!isHttpStatus(error, 404)) throw error;
+	const text = "the agent runs Consul or an older disco, which have no secret keys";
+	throw new DiscoError("NOT_SUPPORTED", text, { cause: error });
 }
 
 /** Returns the query parameters that record who changed a key, and why. */
@@ -133,11 +151,11 @@ export function kvText(pair: KvPair): string {
 async function writeKey(
 	requester: Requester,
 	method: "PUT" | "DELETE",
-	key: string,
+	path: string,
 	options: CallOptions,
 	request: { readonly body?: string | Uint8Array; readonly query: Readonly<Record<string, QueryValue>> },
 ): Promise<boolean> {
-	const response = await requester.call({ method, path: kvPath(key), ...callOptions(options), ...request });
+	const response = await requester.call({ method, path, ...callOptions(options), ...request });
 	return response.body.toString("utf8").trim() === "true";
 }
 

@@ -1,6 +1,7 @@
 import { type Steps, withoutPause } from "../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import {
+	boolean,
 	type Decoded,
 	foldedName,
 	isObject,
@@ -18,13 +19,14 @@ export interface KvEntry {
 	readonly key: string;
 	readonly flags: bigint;
 	readonly value: Buffer;
+	readonly secret?: true;
 }
 
 /** Limits the size of an export. It is as high as the limit for API responses, from which exports are made. */
 export const exportBytesMax = 256 * 1024 * 1024;
 
-/** Field names are case-insensitive, so these also match the API's `Key`, `Flags` and `Value`. */
-const entryFields = { key: text, flags: unsigned64, value: text };
+/** Field names are case-insensitive, so these also match the API's `Key`, `Flags`, `Value` and `Secret`. */
+const entryFields = { key: text, flags: unsigned64, value: text, secret: boolean };
 const decodeEntries = listOf(objectOf(entryFields, { ignoreUnknown: true }));
 
 /**
@@ -45,15 +47,19 @@ export function* readExport(data: string, name: string, limits?: JsonLimits): St
 
 	const entries: KvEntry[] = [];
 	let workSincePause = 0;
-	for (const { key, flags = 0n, value = "" } of yield* readEntries(data, name, limits)) {
+	for (const { key, flags = 0n, value: stated, secret } of yield* readEntries(data, name, limits)) {
 		if (key === undefined || key === "") throw invalid(`entry ${entries.length + 1} has no key`);
+		if (secret && stated === undefined)
+			throw invalid(`the value of the secret ${JSON.stringify(key)} is masked; use disco kv export -secrets=include`);
+
+		const value = stated ?? "";
 		const bytes = fromBase64(value);
 		if (bytes === undefined) {
 			throw invalid(
 				`the value of key ${JSON.stringify(key)} is not base64; store a plain value with disco kv put, or encode it (printf %s TEXT | base64 -w0)`,
 			);
 		}
-		entries.push({ key, flags, value: bytes });
+		entries.push({ key, flags, value: bytes, ...(secret ? { secret } : {}) });
 
 		workSincePause += entryLength + value.length;
 		if (workSincePause < stepLength) continue;

@@ -36,6 +36,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 		"load-balancing": script("bench/load-balancing.ts", "servers that come and go under load"),
 		env: script("bench/env.ts", "the start and restart time of disco-env"),
 		secrets: script("bench/secrets.ts", "secrets from Vault, compared with consul-template"),
+		"secret-keys": script("bench/secret-keys.ts", "the CPU time for reading a secret key, and an ordinary one"),
 		edge: script("bench/edge.ts", "routes, compared with Traefik and Caddy"),
 		leaks: script("bench/leaks/main.ts", "requests that reach the wrong container, compared with Traefik"),
 		"edge-scale": script("bench/edge/scale.ts", "500 and 5,000 routes, compared with Traefik"),

@@ -148,6 +148,8 @@ export interface Facts {
 	readonly deployments: ReadonlyMap<string, DeploymentProgress>;
 	/** The same for each project whose lock is held. */
 	readonly runningDeployments: ReadonlyMap<string, DeploymentProgress>;
+	/** The secret keys that the servers cannot decrypt, and that the token may read. */
+	readonly unreadableSecrets: readonly string[];
 	/** Whether ACLs have filtered out any agents, nodes or services. */
 	readonly isFiltered: boolean;
 	/** The requests for facts that failed. */

@@ -20,6 +20,7 @@ import { networkRules } from "./rules/network-rules.ts";
 import { findUnpublishedPorts } from "./rules/port-rules.ts";
 import { findSharedNames } from "./rules/project-rules.ts";
 import { routeRules } from "./rules/route-rules.ts";
+import { findUnreadableSecrets } from "./rules/secret-rules.ts";
 import { serverRules } from "./rules/server-rules.ts";
 import { serviceRules } from "./rules/service-rules.ts";
 import { findRejectedTokens } from "./rules/token-rules.ts";
@@ -37,6 +38,7 @@ const rules: readonly Rule[] = [
 	...etcdRules,
 	...memberRules,
 	findRejectedTokens,
+	findUnreadableSecrets,
 	...toolRules,
 	...routeRules,
 	...serviceRules,

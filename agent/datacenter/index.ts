@@ -8,6 +8,7 @@ export { type EventAudience, eventEndpoints } from "./event.ts";
 export { healthEndpoints } from "./health.ts";
 export { internalEndpoints } from "./internal.ts";
 export { kvEndpoints } from "./kv.ts";
+export { changesMark, KvSecrets, openSecretValue } from "./kv-secrets.ts";
 export { createLockDelays } from "./lock-delays.ts";
 export { distanceSeconds, sortNear } from "./near.ts";
 export { autopilotDefaults, operatorEndpoints } from "./operator.ts";

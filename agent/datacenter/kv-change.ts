@@ -9,6 +9,7 @@ import {
 	type SoleWriter,
 } from "../endpoints/index.ts";
 import { planChange } from "./kv-plan.ts";
+import type { KvSecrets } from "./kv-secrets.ts";
 
 /**
  * The maximum number of attempts at a change. An attempt fails if another client writes one of its keys in the
@@ -18,6 +19,7 @@ const attemptsMax = 5;
 
 interface ChangeContext {
 	readonly clock: Clock;
+	readonly secrets: KvSecrets;
 	readonly options: KvChangeOptions;
 }
 
@@ -38,14 +40,14 @@ export function changeKeys(server: Server, change: KvChange, context: ChangeCont
 async function planAndApply(
 	server: SoleWriter,
 	change: KvChange,
-	{ clock, options }: ChangeContext,
+	{ clock, secrets, options }: ChangeContext,
 ): Promise<KvChanged> {
 	await server.admit(options);
 
 	for (let attempt = 0; attempt < attemptsMax; attempt++) {
 		// An undo reads the history, so wait until the history has recorded all deletions.
 		if (change.kind === "undo") await server.store.settled();
-		const { operations, changed, preview } = planChange(server, change, options);
+		const { operations, changed, preview } = planChange({ ...server, secrets }, change, options);
 		if (options.isDryRun) return { index: 0, ...changed, preview };
 
 		if (options.previewId && options.previewId !== preview.id)

@@ -85,13 +85,13 @@ function* searchKeys(
  * in the value, the result includes the line with the first of them.
  */
 function matchRecord(
-	{ key, value }: KvRecord,
+	{ key, value, secret }: KvRecord,
 	words: readonly string[],
 	inValues: boolean,
 ): { readonly line?: string } | undefined {
 	const name = key.toLowerCase();
 	if (words.every((word) => name.includes(word))) return {};
-	if (!inValues) return undefined;
+	if (!inValues || secret) return undefined;
 
 	const wordsNotInKey = words.filter((word) => !name.includes(word));
 	const text = new TextDecoder().decode(value);
@@ -113,8 +113,15 @@ function findLineWith(text: string, word: string): string {
 	return line.slice(excerptStart, excerptStart + lineCharactersMax).trim();
 }
 
-function toPageEntry({ key, value, flags, session, modifyIndex }: KvRecord): KvPageEntry {
-	return { name: key, sizeBytes: value.length, flags, ...(session === undefined ? {} : { session }), modifyIndex };
+function toPageEntry({ key, value, flags, session, modifyIndex, secret }: KvRecord): KvPageEntry {
+	const entry = {
+		name: key,
+		sizeBytes: value.length,
+		flags,
+		...(session === undefined ? {} : { session }),
+		modifyIndex,
+	};
+	return secret ? { ...entry, sizeBytes: 0, secret } : entry;
 }
 
 function nextCursor(next: string | undefined): { readonly next?: string } {

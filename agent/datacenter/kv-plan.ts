@@ -12,6 +12,7 @@ import type {
 	Server,
 } from "../endpoints/index.ts";
 import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
+import type { KvSecrets } from "./kv-secrets.ts";
 
 /**
  * The maximum number of writes in one change. There is a limit because applying each write blocks the server for up to
@@ -32,14 +33,16 @@ export interface KvPlan {
 }
 
 type Change<Kind extends KvChange["kind"]> = KvChange & { readonly kind: Kind };
-type Source = Pick<Server, "store" | "entryBytesMax">;
-type Content = Pick<KvRecord, "value" | "flags">;
+type Source = Pick<Server, "store" | "entryBytesMax"> & { readonly secrets: KvSecrets };
+/** A secret has its plain value here. It is encrypted again on its way into the log. */
+type Content = Pick<KvRecord, "value" | "flags" | "secret">;
 const noBytes = new Uint8Array();
 const encoder = new TextEncoder();
 
 /** Collects the operations of a change, and the keys that they create, change, leave as they are or delete. */
 class PlanBuilder {
 	readonly #store: StateStore;
+	readonly #secrets: KvSecrets;
 	readonly #entryBytesMax: number;
 	readonly #permissions: KvChangePermissions | undefined;
 	readonly #operations: TxnOperation[] = [];
@@ -53,8 +56,9 @@ class PlanBuilder {
 	readonly #replaced: KvRecord[] = [];
 	readonly #locked: string[] = [];
 
-	constructor({ store, entryBytesMax }: Source, { permissions }: KvChangeOptions) {
+	constructor({ store, secrets, entryBytesMax }: Source, { permissions }: KvChangeOptions) {
 		this.#store = store;
+		this.#secrets = secrets;
 		this.#entryBytesMax = entryBytesMax;
 		this.#permissions = permissions;
 	}
@@ -63,13 +67,14 @@ class PlanBuilder {
 		this.#seen.push(record);
 	}
 
-	write(key: string, { value, flags }: Content): void {
+	write(key: string, { value, flags, secret }: Content): void {
 		this.#permissions?.requireWrite(key);
 		const before = this.#store.kvGet(key).value;
 		const index = before?.modifyIndex ?? 0;
 		if (before !== undefined) this.dependOn(before);
 
-		if (before !== undefined && before.flags === flags && sameBytes(before.value, value)) {
+		const current = before && this.#secrets.tryOpen(before);
+		if (current?.flags === flags && sameBytes(current.value, value) && (current.secret || !secret)) {
 			// The key already has this content, so only check that it is still unchanged when the transaction runs.
 			this.equal.push(key);
 			this.#addOperation({ verb: "check-index", key, index });
@@ -81,7 +86,14 @@ class PlanBuilder {
 			this.changed.push(key);
 			this.#replaced.push(before);
 		}
-		this.#addOperation({ verb: "cas", key, index, value, flags });
+		this.#addOperation({ verb: "cas", key, index, value, flags, ...(secret && { secret }) });
+	}
+
+	/** Gives a key the state of one of its revisions. Without a revision, the key is removed. */
+	restore(key: string, revision: KvRevision | undefined): void {
+		const value = revision && this.#secrets.openRevision(revision);
+		if (revision === undefined || value === undefined) this.remove(key);
+		else this.write(key, { ...revision, value });
 	}
 
 	remove(key: string): void {
@@ -150,7 +162,7 @@ class PlanBuilder {
 
 /**
  * Plans a change against the current state. Fails with `KV_CHANGE_INVALID`, `KV_NOT_FOUND`, `KV_CHANGE_TOO_LARGE`,
- * `KV_UNDO_IMPOSSIBLE` or `PERMISSION_DENIED`.
+ * `KV_UNDO_IMPOSSIBLE`, `KV_CONFLICT`, `KV_SECRET_UNREADABLE` or `PERMISSION_DENIED`.
  */
 export function planChange(server: Source, change: KvChange, options: KvChangeOptions): KvPlan {
 	const { store } = server;
@@ -159,7 +171,7 @@ export function planChange(server: Source, change: KvChange, options: KvChangeOp
 
 	switch (change.kind) {
 		case "copy":
-			return planCopy(store, change, { plan, permissions });
+			return planCopy(server, change, { plan, permissions });
 		case "import":
 			for (const entry of lastEntryPerKey(change.entries)) plan.write(entry.key, entry);
 			return plan.build();
@@ -170,16 +182,26 @@ export function planChange(server: Source, change: KvChange, options: KvChangeOp
 			}
 			return plan.build();
 		case "undo":
-			for (const { key, before } of previousStates(store, change.index, permissions)) {
-				if (before?.value !== undefined) plan.write(key, { value: before.value, flags: before.flags });
-				else plan.remove(key);
-			}
+			for (const { key, before } of previousStates(store, change.index, permissions)) plan.restore(key, before);
+			return plan.build();
+		case "rollback":
+			permissions?.requireWrite(change.key);
+			plan.restore(change.key, findRollbackTarget(store, change));
 			return plan.build();
 	}
 }
 
+function findRollbackTarget(store: StateStore, { key, index, expectedIndex }: Change<"rollback">): KvRevision {
+	if ((store.kvGet(key).value?.modifyIndex ?? 0) !== expectedIndex)
+		throw new DiscoError("KV_CONFLICT", `another client changed ${key} at the same time; nothing was written`);
+
+	const revision = store.kvHistory(key).value.find((each) => each.index === index);
+	if (revision === undefined) throw undoImpossible(`the history has no value of ${key} at index ${index}`);
+	return revision;
+}
+
 function planCopy(
-	store: StateStore,
+	{ store, secrets }: Source,
 	{ from, to, isPrefix, isMove }: Change<"copy">,
 	{ plan, permissions }: { readonly plan: PlanBuilder; readonly permissions: KvChangePermissions | undefined },
 ): KvPlan {
@@ -198,7 +220,7 @@ function planCopy(
 	if (isMove) requireNoOverlap(readable, targetKey);
 	for (const source of readable) {
 		plan.dependOn(source);
-		plan.write(targetKey(source.key), source);
+		plan.write(targetKey(source.key), secrets.open(source));
 		if (isMove) plan.remove(source.key);
 	}
 

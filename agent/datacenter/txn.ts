@@ -1,13 +1,23 @@
 import type { Clock } from "../../lib/env/index.ts";
 import {
 	createWriteOrigin,
+	type KvReadOptions,
 	type Leadership,
 	requireLeadership,
 	type Server,
 	type TxnEndpoints,
 	type WriteOptions,
 } from "../endpoints/index.ts";
-import type { ServiceContent, TxnError, TxnOperation, TxnOutcome } from "../state/index.ts";
+import type {
+	KvRecord,
+	ServiceContent,
+	StateStore,
+	TxnError,
+	TxnOperation,
+	TxnOutcome,
+	TxnResult,
+} from "../state/index.ts";
+import { type KvSecrets, maskSecret, unreadableError } from "./kv-secrets.ts";
 import type { LockDelays } from "./lock-delays.ts";
 
 /** The KV verbs that write. An unknown verb counts as a read and is rejected when it is executed, as in Consul. */
@@ -17,9 +27,15 @@ const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 /** Serves `/v1/txn` from this server's state. */
 export function txnEndpoints(
 	server: Server,
-	deps: { readonly clock: Clock; readonly lockDelays: LockDelays; readonly leadership?: Leadership },
+	deps: {
+		readonly clock: Clock;
+		readonly lockDelays: LockDelays;
+		readonly secrets: KvSecrets;
+		readonly leadership?: Leadership;
+	},
 ): TxnEndpoints {
 	const { store } = server;
+	const { secrets } = deps;
 
 	async function write(operations: readonly TxnOperation[], options: WriteOptions): Promise<TxnOutcome> {
 		const { result } = await server.apply(options, {
@@ -38,16 +54,58 @@ export function txnEndpoints(
 			if (!readOnly) requireLeadership(deps.leadership);
 
 			const errors = validateOperations(operations, deps.lockDelays, options.denied);
+			if (errors.length === 0 && store.kvHasSecrets(""))
+				errors.push(...(await findUnreadableSecrets(operations, { store, secrets }, options)));
 			if (errors.length > 0) return { readOnly, results: [], errors, knownLeader: false, lastContactMs: 0 };
 
-			if (!readOnly) return { readOnly, ...(await write(operations, options)), knownLeader: true, lastContactMs: 0 };
+			if (!readOnly) {
+				const outcome = openResults(await write(operations, options), secrets, options);
+				return { readOnly, ...outcome, knownLeader: true, lastContactMs: 0 };
+			}
+
 			const { value, knownLeader, lastContactMs } = await server.read({ ...options, minIndex: 0 }, () => ({
 				index: 1,
 				value: store.txnRead(operations),
 			}));
-			return { readOnly, ...value, knownLeader, lastContactMs };
+			return { readOnly, ...openResults(value, secrets, options), knownLeader, lastContactMs };
 		},
 	};
+}
+
+/** Returns an error for each operation that would read a secret that cannot be decrypted. */
+async function findUnreadableSecrets(
+	operations: readonly TxnOperation[],
+	{ store, secrets }: { readonly store: StateStore; readonly secrets: KvSecrets },
+	{ mayRead }: KvReadOptions,
+): Promise<TxnError[]> {
+	const errors: TxnError[] = [];
+	for (const [position, operation] of operations.entries()) {
+		const unreadable = await secrets.findUnreadable(secretsReadBy(operation, store));
+		const key = unreadable.find((each) => mayRead?.(each) ?? true);
+		if (key !== undefined) errors.push({ operation: position, what: unreadableError(key).message });
+	}
+	return errors;
+}
+
+function secretsReadBy(operation: TxnOperation, store: StateStore): readonly KvRecord[] {
+	if (operation.kind !== "kv" || !operation.verb.startsWith("get")) return [];
+	if (operation.verb === "get-tree") return store.kvSecrets(operation.key).value;
+
+	const record = store.storedKey(operation.key);
+	return record?.secret ? [record] : [];
+}
+
+/** Gives the secrets that a transaction has read their plain values, and masks those that it has only written. */
+function openResults(outcome: TxnOutcome, secrets: KvSecrets, { mayRead }: KvReadOptions): TxnOutcome {
+	const isSecret = (result: TxnResult) => result.kind === "kv" && result.record.secret;
+	if (!outcome.results.some(isSecret)) return outcome;
+
+	const results = outcome.results.map((result) => {
+		if (result.kind !== "kv" || !result.record.secret) return result;
+		const isShown = result.withValue && (mayRead?.(result.record.key) ?? true);
+		return { ...result, record: isShown ? secrets.open(result.record) : maskSecret(result.record) };
+	});
+	return { ...outcome, results };
 }
 
 /**

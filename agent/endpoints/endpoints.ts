@@ -34,7 +34,15 @@ import type {
 import type { AclEndpoints } from "./acl-endpoints.ts";
 import type { CatalogOverview } from "./catalog-overview.ts";
 import type { EnrollmentEndpoints } from "./enrollment-endpoints.ts";
-import type { KvChange, KvChanged, KvChangeOptions, KvPage, KvPageOptions, KvPageQuestion } from "./kv-types.ts";
+import type {
+	KvChange,
+	KvChanged,
+	KvChangeOptions,
+	KvPage,
+	KvPageOptions,
+	KvPageQuestion,
+	KvReadOptions,
+} from "./kv-types.ts";
 import type { EndSignal, ReadOptions, Result, WriteOptions } from "./options.ts";
 import type { ServiceDigest } from "./summaries/index.ts";
 import type { ToolEndpoints } from "./tool-endpoints.ts";
@@ -172,21 +180,24 @@ export interface KvEndpoints {
 	 * `SESSION_UNKNOWN`.
 	 */
 	write(write: KvWrite, options: WriteOptions): Promise<boolean>;
-	get(key: string, options: ReadOptions): Promise<Result<KvRecord | undefined>>;
+	/** Returns a secret with its plain value, or fails with `KV_SECRET_UNREADABLE`. So does `list`. */
+	get(key: string, options: KvReadOptions): Promise<Result<KvRecord | undefined>>;
 	/** Returns every key that begins with `prefix`, in byte order. */
-	list(prefix: string, options: ReadOptions): Promise<Result<readonly KvRecord[]>>;
+	list(prefix: string, options: KvReadOptions): Promise<Result<readonly KvRecord[]>>;
 	/**
 	 * Like `list`, but returns only the key names. With a separator, each name is cut after the first separator that
 	 * follows the prefix, and duplicates are left out.
 	 */
 	keys(prefix: string, separator: string, options: ReadOptions): Promise<Result<readonly string[]>>;
 	/**
-	 * Returns a key's stored revisions, oldest first, or an empty list if no history rule covers the key. Absent on an
-	 * agent that does not know of any server.
+	 * Returns a key's stored revisions, oldest first, or an empty list if no history rule covers the key. Secrets have an
+	 * empty value. Absent on an agent that does not know of any server.
 	 */
 	history?(key: string, options: ReadOptions): Promise<Result<readonly KvRevision[]>>;
 	/** Returns the keys below a prefix that have stored revisions, including deleted keys. Absent like `history`. */
 	historyKeys?(prefix: string, options: ReadOptions): Promise<Result<readonly string[]>>;
+	/** Returns the names of the secrets that cannot be decrypted, without blocking. Absent like `history`. */
+	unreadable?(options: ReadOptions): Promise<Result<readonly string[]>>;
 	/**
 	 * Returns one page of the key names below a prefix. This method and `change` are absent on an agent that does not
 	 * know of any server.
@@ -275,7 +286,7 @@ export interface TxnEndpoints {
 	 */
 	run(
 		operations: readonly TxnOperation[],
-		options: ReadOptions & {
+		options: Omit<KvReadOptions, "masksSecrets"> & {
 			/**
 			 * Maps the position of each operation that the caller's token does not allow to its error. Set by the guard, so
 			 * that these errors are reported together with the others.

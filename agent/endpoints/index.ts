@@ -20,6 +20,7 @@ export {
 	type InstanceRecord,
 	isNoResultMark,
 	isStarting,
+	type KvContent,
 	type KvRecord,
 	type KvRevision,
 	type KvWrite,
@@ -137,6 +138,8 @@ export type {
 	KvPageEntry,
 	KvPageQuestion,
 	KvPreview,
+	KvReadOptions,
+	ValueKeys,
 } from "./kv-types.ts";
 export { type Leadership, requireLeadership } from "./leadership.ts";
 export { type AnyMethod, findMethodKind, type MethodKind, methodNames, wrapMethods } from "./method-kinds.ts";

@@ -41,7 +41,24 @@ export type KvPageEntry =
 			readonly modifyIndex: number;
 			/** The line of the value that matched the search. */
 			readonly line?: string;
+			/** Marks a secret, whose size is given as 0. */
+			readonly secret?: true;
 	  };
+
+export interface KvReadOptions extends ReadOptions {
+	/** Whether secrets come with an empty value. Such a read also succeeds if they cannot be decrypted. */
+	readonly masksSecrets?: boolean;
+	/** Returns whether the caller's token may read a key. Set by the guard, which removes the other keys. */
+	readonly mayRead?: (key: string) => boolean;
+}
+
+/** The keys that encrypt secret values. */
+export interface ValueKeys {
+	/** Returns the key for new values. Fails with `KV_SECRET_REFUSED` unless the cluster is secure. */
+	forSealing(): Uint8Array;
+	/** Returns all keys that this server has, newest first. */
+	forOpening(): readonly Uint8Array[];
+}
 
 export interface KvPageOptions extends ReadOptions {
 	/** Returns the records that the caller's token may read. Set by the guard. */
@@ -52,6 +69,8 @@ export interface KvImportEntry {
 	readonly key: string;
 	readonly value: Uint8Array;
 	readonly flags: bigint;
+	/** Marks the key as a secret. */
+	readonly secret?: true;
 }
 
 /** An atomic change to several keys. With `overwrites`, a copy or an import may replace existing keys. */
@@ -71,7 +90,9 @@ export type KvChange =
 	/** Deletes these keys. A name that ends in `/` includes everything below it. */
 	| { readonly kind: "delete"; readonly names: readonly string[] }
 	/** Restores the keys that were written at this index to their previous state. */
-	| { readonly kind: "undo"; readonly index: number };
+	| { readonly kind: "undo"; readonly index: number }
+	/** Restores the value that a key got at `index`, if its `modifyIndex` is `expectedIndex` (0: it does not exist). */
+	| { readonly kind: "rollback"; readonly key: string; readonly index: number; readonly expectedIndex: number };
 
 /** The keys that a change affects. Each list is in byte order. */
 export interface KvChanged {

@@ -66,6 +66,7 @@ const methodKinds = {
 		change: "write",
 		history: "read",
 		historyKeys: "read",
+		unreadable: "read",
 		keepHistory: "write",
 	},
 	session: {

@@ -24,7 +24,10 @@ import { decodeTxnOperations, encodeTxnOperations } from "./txn-encoding.ts";
  * The data format version that this build can read and write (docs/internals/raft.md). Servers announce it in gossip,
  * because a server must never receive a command that it does not understand.
  */
-export const dataFormat = 4;
+export const dataFormat = 5;
+
+/** The data format that introduced secret keys. */
+export const secretsFormat = 5;
 
 /**
  * A state change that goes through the replicated log. `origin` records the change's author and time; only changes that
@@ -84,6 +87,12 @@ const commandTypes = {
 
 /** A KV operation is encoded as its position in this list, so the order must never change. */
 const kvOperations = ["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"] as const;
+/**
+ * These bits are added to a KV operation whose `secret` is true or false. Older versions stop at the unknown number,
+ * and so never serve an encrypted value.
+ */
+const secretBit = 0x40;
+const unmarkBit = 0x80;
 
 /**
  * Encodes a command as a type byte followed by its content. KV writes use binary fields with raw values. The other
@@ -238,7 +247,9 @@ function writerFor(command: Command): ByteWriter {
 }
 
 function encodeKvWrite(writer: ByteWriter, write: KvWrite): void {
-	writer.byte(kvOperations.indexOf(write.operation));
+	const secret = "value" in write ? write.secret : undefined;
+	const markBit = secret ? secretBit : unmarkBit;
+	writer.byte(kvOperations.indexOf(write.operation) | (secret === undefined ? 0 : markBit));
 	writer.text(write.operation === "delete-tree" ? write.prefix : write.key);
 	if (write.operation === "cas" || write.operation === "delete-cas") writer.number(write.index);
 	if (write.operation === "lock" || write.operation === "unlock") writer.text(write.session);
@@ -249,6 +260,12 @@ function encodeKvWrite(writer: ByteWriter, write: KvWrite): void {
 
 function decodeKvWrite(reader: ByteReader): KvWrite {
 	const code = reader.byte();
+	const markBit = code & secretBit || code & unmarkBit;
+	const write = decodeKvFields(code - markBit, reader);
+	return markBit !== 0 && "value" in write ? { ...write, secret: markBit === secretBit } : write;
+}
+
+function decodeKvFields(code: number, reader: ByteReader): KvWrite {
 	const operation = kvOperations[code];
 	if (operation === undefined) throw newerDataError(`key-value operation ${code}`);
 

@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { SnapshotRecord, StateRestore, StateSnapshot } from "../state/index.ts";
 import { ByteReader, ByteWriter } from "./bytes.ts";
 import { newerDataError } from "./newer-data.ts";
-import { readRecord, recordTypes, writeRecord } from "./snapshot-records.ts";
+import { readRecord, recordTypes, type StoredKind, storedKind, writeRecord } from "./snapshot-records.ts";
 
 /**
  * The first byte of a snapshot. Version 1 had no queries, coordinates, autopilot, key history or session checks. Adding
@@ -19,8 +19,8 @@ const readableFormatVersions = [1, 2];
  */
 const pieceSizeBytes = 64 * 1024;
 
-const kindByType = new Map<number, SnapshotRecord["kind"] | "end">(
-	Object.entries(recordTypes).map(([kind, type]) => [type, kind as SnapshotRecord["kind"] | "end"]),
+const kindByType = new Map<number, StoredKind | "end">(
+	Object.entries(recordTypes).map(([kind, type]) => [type, kind as StoredKind | "end"]),
 );
 
 /** Encodes a snapshot: the version, then the type, length and content of each record, then an end marker. */
@@ -49,7 +49,7 @@ export class SnapshotEncoder {
 		content.reset();
 		writeRecord(content, record);
 
-		writer.byte(recordTypes[record.kind]);
+		writer.byte(recordTypes[storedKind(record)]);
 		writer.number(content.length);
 		content.copyTo(writer);
 
@@ -134,7 +134,7 @@ function decodeFirstRecord(
 }
 
 /** Decodes a record. Any error means that the snapshot is damaged. */
-function decodeRecord(kind: SnapshotRecord["kind"], reader: ByteReader): SnapshotRecord {
+function decodeRecord(kind: StoredKind, reader: ByteReader): SnapshotRecord {
 	try {
 		return readRecord(kind, reader);
 	} catch (error) {

@@ -1,6 +1,12 @@
 import type { KvRecord, KvRevision, SessionRecord, SnapshotRecord, StateIndexes } from "../state/index.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 
+/**
+ * The kinds under which records are stored. Secrets have their own, so that older versions reject the snapshot instead
+ * of serving encrypted values.
+ */
+export type StoredKind = SnapshotRecord["kind"] | "secret-kv" | "secret-kv-revision";
+
 /** The type number of each kind of snapshot record, which is the record's first byte. Numbers are never reused. */
 export const recordTypes = {
 	end: 0,
@@ -28,7 +34,19 @@ export const recordTypes = {
 	membership: 22,
 	"join-token": 23,
 	admission: 24,
-} as const satisfies Readonly<Record<SnapshotRecord["kind"] | "end", number>>;
+	"secret-kv": 25,
+	"secret-kv-revision": 26,
+} as const satisfies Readonly<Record<StoredKind | "end", number>>;
+
+/** Returns whether a record is a secret key, or one of its revisions. */
+export function isSecretRecord({ kind, value }: SnapshotRecord): boolean {
+	return (kind === "kv" || kind === "kv-revision") && value.secret === true;
+}
+
+export function storedKind(record: SnapshotRecord): StoredKind {
+	if (!isSecretRecord(record)) return record.kind;
+	return record.kind === "kv" ? "secret-kv" : "secret-kv-revision";
+}
 
 /** Encodes a record. Keys and their revisions use binary fields; all other records use JSON. */
 export function writeRecord(writer: ByteWriter, record: SnapshotRecord): void {
@@ -37,7 +55,9 @@ export function writeRecord(writer: ByteWriter, record: SnapshotRecord): void {
 	else writer.text(JSON.stringify(record.value));
 }
 
-export function readRecord(kind: SnapshotRecord["kind"], reader: ByteReader): SnapshotRecord {
+export function readRecord(kind: StoredKind, reader: ByteReader): SnapshotRecord {
+	if (kind === "secret-kv") return { kind: "kv", value: { ...readKv(reader), secret: true } };
+	if (kind === "secret-kv-revision") return { kind: "kv-revision", value: { ...readRevision(reader), secret: true } };
 	if (kind === "kv") return { kind, value: readKv(reader) };
 	if (kind === "kv-revision") return { kind, value: readRevision(reader) };
 	return withNewerFields({ kind, value: JSON.parse(reader.text()) } as SnapshotRecord);

@@ -2,8 +2,11 @@ import type { TxnOperation } from "../state/index.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { newerDataError } from "./newer-data.ts";
 
-/** An operation's first byte is its position in this list, so the order must never change. */
-const kinds = ["kv", "node", "service", "check", "session"] as const;
+/**
+ * An operation's first byte is its position in this list, so the order must never change. The last two are KV
+ * operations whose `secret` is true and false.
+ */
+const kinds = ["kv", "node", "service", "check", "session", "secret-kv", "unmarking-kv"] as const;
 
 /**
  * Encodes the number of operations, then the kind and content of each. KV operations use binary fields; all others use
@@ -12,10 +15,15 @@ const kinds = ["kv", "node", "service", "check", "session"] as const;
 export function encodeTxnOperations(writer: ByteWriter, operations: readonly TxnOperation[]): void {
 	writer.number(operations.length);
 	for (const operation of operations) {
-		writer.byte(kinds.indexOf(operation.kind));
+		writer.byte(kinds.indexOf(encodedKind(operation)));
 		if (operation.kind === "kv") encodeKvOperation(writer, operation);
 		else writer.text(JSON.stringify(operation));
 	}
+}
+
+function encodedKind(operation: TxnOperation): (typeof kinds)[number] {
+	if (operation.kind !== "kv" || operation.secret === undefined) return operation.kind;
+	return operation.secret ? "secret-kv" : "unmarking-kv";
 }
 
 /** Decodes the operations of a transaction. Fails with `DATA_NEWER`, `BYTES_CUT_SHORT` or `BYTES_INVALID`. */
@@ -29,6 +37,8 @@ function decodeOperation(reader: ByteReader): TxnOperation {
 	const code = reader.byte();
 	const kind = kinds[code];
 	if (kind === undefined) throw newerDataError(`a transaction operation of type ${code}`);
+	if (kind === "secret-kv" || kind === "unmarking-kv")
+		return { ...decodeKvOperation(reader), secret: kind === "secret-kv" };
 	return kind === "kv" ? decodeKvOperation(reader) : JSON.parse(reader.text());
 }
 
@@ -41,7 +51,7 @@ function encodeKvOperation(writer: ByteWriter, operation: TxnOperation & { reado
 	writer.bytes(operation.value);
 }
 
-function decodeKvOperation(reader: ByteReader): TxnOperation {
+function decodeKvOperation(reader: ByteReader): TxnOperation & { readonly kind: "kv" } {
 	const verb = reader.text();
 	const key = reader.text();
 	const session = reader.text();

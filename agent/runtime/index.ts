@@ -1,3 +1,4 @@
+export { openSecretValue } from "../datacenter/index.ts";
 export { readSnapshotContent, type SnapshotContent, savedServers, summarizeSnapshot } from "../snapshot/index.ts";
 export { banner } from "./banner.ts";
 export { checkDefinitions } from "./definitions.ts";

@@ -6,6 +6,7 @@ import {
 	agentsEndpoints,
 	CommitTimes,
 	catalogEndpoints,
+	changesMark,
 	coordinateEndpoints,
 	createBlockingQueries,
 	createLockDelays,
@@ -13,6 +14,7 @@ import {
 	eventEndpoints,
 	healthEndpoints,
 	internalEndpoints,
+	KvSecrets,
 	kvEndpoints,
 	operatorEndpoints,
 	queryEndpoints,
@@ -39,7 +41,12 @@ import {
 	type UserEvent,
 	type WriteOptions,
 } from "../endpoints/index.ts";
-import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../enrollment/server/index.ts";
+import {
+	caEndpoints,
+	type EnrollmentSettings,
+	enrollmentEndpoints,
+	serverValueKeys,
+} from "../enrollment/server/index.ts";
 import { type Command, type CommandResult, encodeCommand, type StateQuota } from "../fsm/index.ts";
 import type { WriteTimer } from "../metrics/index.ts";
 import { entrySizeBytesMax, type LogState, paced, type ReplicatedLog } from "../raft/index.ts";
@@ -124,11 +131,21 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	const lockDelays = createLockDelays(options.clock);
 	const commits = new CommitTimes();
 
+	const keys = serverValueKeys(store, () => options.enrollment?.());
+	const secrets = new KvSecrets({
+		store,
+		keys,
+		pool: options.serverPool,
+		random: options.random,
+		clock: options.clock,
+	});
+
 	const propose = (command: Command) => log.propose(encodeCommand(command));
 
-	const apply: Server["apply"] = async (writeOptions, command) => {
+	const apply: Server["apply"] = async (writeOptions, requested) => {
 		requireDatacenter(writeOptions, datacenter);
-		if (quota !== undefined) requireKnownStateSize(options);
+		if (quota !== undefined || requested.kind === "kv") requireCompleteState(options);
+		const command = secrets.seal(requested);
 
 		const startedMs = options.clock.monotonicMs();
 		const { index, result } = await (quota === undefined ? propose(command) : quota.admit(command, propose));
@@ -167,7 +184,9 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return (await server.apply(writeOptions, command)).result.value;
 		},
 
-		apply: (writeOptions, command) => gate.shared(() => apply(writeOptions, command)),
+		// A change of a mark runs alone, so that no concurrent write of that key enters the log with its plain value.
+		apply: (writeOptions, command) =>
+			gate[changesMark(command) ? "alone" : "shared"](() => apply(writeOptions, command)),
 		alone: (action) => gate.alone(() => action({ ...server, apply })),
 
 		// Checks that this server is the leader of the requested datacenter, for requests that do not read the state.
@@ -210,9 +229,9 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	return {
 		catalog: catalogEndpoints(server, { datacenters, clock }),
 		health: healthEndpoints(server),
-		kv: kvEndpoints(server, { ...options, lockDelays }),
+		kv: kvEndpoints(server, { ...options, lockDelays, secrets }),
 		session: sessionEndpoints(server, { ...options, lockDelays, logger }),
-		txn: txnEndpoints(server, { ...options, lockDelays }),
+		txn: txnEndpoints(server, { ...options, lockDelays, secrets }),
 		query: queryEndpoints(server, { random, datacenter, datacenters, logger }),
 		coordinate: coordinateEndpoints(server, { clock, logger, datacenters }),
 		event: eventEndpoints({
@@ -328,11 +347,11 @@ function requireConsistency(
 }
 
 /**
- * Throws unless this server is an established leader. The quota check needs the size of the state, which a new leader
- * knows only after it has applied its predecessor's entries. If the log has stopped or failed, this does not throw, so
- * that the write fails with the log's more specific error.
+ * Throws unless this server is an established leader. The quota check needs the size of the state, and a KV write needs
+ * to know whether its key is a secret. A new leader knows these only after it has applied its predecessor's entries. If
+ * the log has stopped or failed, this does not throw, so that the write fails with the log's more specific error.
  */
-function requireKnownStateSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
+function requireCompleteState({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
 	if (leadership?.isLeader() !== false) return;
 
 	const { role } = log.state();

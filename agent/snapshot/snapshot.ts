@@ -1,13 +1,20 @@
 import { InOrder } from "../../lib/async/in-order.ts";
 import { inSlices } from "../../lib/async/in-slices.ts";
-import { collectInSteps, pauseCounter, type Steps } from "../../lib/async/steps.ts";
+import { collectInSteps, pauseCounter, type Steps, someInSteps } from "../../lib/async/steps.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { pause } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { consulInternalRecords } from "../../protocol/consul-records.ts";
 import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
-import { type CommandResult, createStateMachine, decodeSnapshotRecords, encodeRestoreOptions } from "../fsm/index.ts";
+import {
+	type CommandResult,
+	createStateMachine,
+	decodeSnapshotRecords,
+	encodeRestoreOptions,
+	isSecretRecord,
+	secretsFormat,
+} from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";
 import { globalManagement } from "../security/policy/index.ts";
 import { decodeArchive, encodeArchive } from "./archive.ts";
@@ -72,6 +79,13 @@ export function snapshotEndpoints(
 		return { options: encodeRestoreOptions({ accessorId: isManagement ? token.accessorId : "" }) };
 	}
 
+	/** Fails with `SERVERS_OUTDATED` if a state has secrets that one of the servers could not load. */
+	async function requireSupportedSecrets(state: Uint8Array): Promise<void> {
+		if ((pool?.dataFormat?.() ?? secretsFormat) >= secretsFormat) return;
+		if (await inSlices(someInSteps(decodeSnapshotRecords(state), isSecretRecord), clock))
+			requireDataFormat(pool, secretsFormat, "restoring a snapshot with secret keys");
+	}
+
 	return {
 		async save(options) {
 			// Let a large recursive delete finish in slices first. Taking the snapshot would otherwise finish it in one
@@ -92,6 +106,7 @@ export function snapshotEndpoints(
 			return restores.run(async () => {
 				const { meta, state } = await decodeArchive(archive);
 				const saved = isConsulState(state) ? await convertFromConsul(state) : state;
+				await requireSupportedSecrets(saved);
 				const pieces = await inSlices(compat ? validateAndSplit(saved) : keepRegistrations(saved, meta.Index), clock);
 				const yieldToEventLoop = () => pause(0, clock);
 				await log.restore({ pieces, newestIndex: meta.Index, yieldToEventLoop, ...restoreOptionsFor(options.token) });

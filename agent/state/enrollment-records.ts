@@ -19,6 +19,8 @@ export interface SignerContent {
 	 * server's public key. All other servers already have the seal key in their identity files.
 	 */
 	readonly sealKeys: Readonly<Record<string, string>>;
+	/** The keys with which previous signers encrypted secret KV values, encrypted with the seal key. */
+	readonly sealedValueKeys?: string;
 }
 
 /** A CA rotation that is in progress. */

@@ -45,6 +45,7 @@ export type {
 	HistoryCounts,
 	Indexed,
 	InstanceRecord,
+	KvContent,
 	KvHistoryRule,
 	KvRecord,
 	KvRevision,

@@ -126,6 +126,8 @@ export interface KvRecord extends Indexed {
 	readonly session?: string;
 	/** Incremented each time a session acquires the lock. */
 	readonly lockIndex: number;
+	/** Marks a secret. In the state, its `value` is encrypted, and only `KvSecrets` can decrypt it. */
+	readonly secret?: true;
 }
 
 /** A service instance with its node and every check that applies to it: first the node's checks, then its own. */
@@ -165,25 +167,28 @@ export interface Deregistration {
  * `index`. `lock` and `unlock` also write the value. `delete-tree` deletes all keys under a prefix.
  */
 export type KvWrite =
-	| { readonly operation: "set"; readonly key: string; readonly value: Uint8Array; readonly flags: bigint }
-	| {
+	| (KvContent & { readonly operation: "set" })
+	| (KvContent & {
 			readonly operation: "cas";
-			readonly key: string;
-			readonly value: Uint8Array;
-			readonly flags: bigint;
 			/** The `modifyIndex` that the key must have (0: the key must not exist). */
 			readonly index: number;
-	  }
-	| {
-			readonly operation: "lock" | "unlock";
-			readonly key: string;
-			readonly value: Uint8Array;
-			readonly flags: bigint;
-			readonly session: string;
-	  }
+	  })
+	| (KvContent & { readonly operation: "lock" | "unlock"; readonly session: string })
 	| { readonly operation: "delete"; readonly key: string }
 	| { readonly operation: "delete-cas"; readonly key: string; readonly index: number }
 	| { readonly operation: "delete-tree"; readonly prefix: string };
+
+/** What a write stores in a key. */
+export interface KvContent {
+	readonly key: string;
+	readonly value: Uint8Array;
+	readonly flags: bigint;
+	/**
+	 * True marks the key as a secret, and false removes the mark. A request without it keeps the mark as it is. In the
+	 * log, it is true exactly if `value` is encrypted.
+	 */
+	readonly secret?: boolean;
+}
 
 /** Decides whether a session's keys are released or deleted when it ends. */
 export type SessionBehavior = "release" | "delete";
@@ -394,6 +399,8 @@ export interface KvRevision {
 	 * when a key without revisions changes, its previous state is stored along with the new one.
 	 */
 	readonly replacedAt?: number;
+	/** See `KvRecord.secret`. */
+	readonly secret?: true;
 }
 
 /**
@@ -401,15 +408,7 @@ export interface KvRevision {
  * unknown verb is reported as an error of this operation when it is executed.
  */
 export type TxnOperation =
-	| {
-			readonly kind: "kv";
-			readonly verb: string;
-			readonly key: string;
-			readonly value: Uint8Array;
-			readonly flags: bigint;
-			readonly index: number;
-			readonly session: string;
-	  }
+	| (KvContent & { readonly kind: "kv"; readonly verb: string; readonly index: number; readonly session: string })
 	| { readonly kind: "node"; readonly verb: string; readonly node: NodeContent; readonly index: number }
 	| {
 			readonly kind: "service";

@@ -175,6 +175,19 @@ export abstract class StateReads {
 		return this.tables.kv.keys(prefix, separator, watchSet);
 	}
 
+	kvIsSecret(key: string): boolean {
+		return this.tables.kv.isSecret(key);
+	}
+
+	kvHasSecrets(prefix: string): boolean {
+		return this.tables.kv.hasSecrets(prefix);
+	}
+
+	/** Returns the secrets under `prefix`, with the table's index. The result cannot be watched. */
+	kvSecrets(prefix: string): QueryResult<readonly KvRecord[]> {
+		return { index: this.tables.kv.tableIndex(), value: this.tables.kv.secrets(prefix) };
+	}
+
 	session(id: string, watchSet?: WatchSet): QueryResult<SessionRecord | undefined> {
 		return this.tables.sessions.get(id, watchSet);
 	}

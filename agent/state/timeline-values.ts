@@ -9,8 +9,8 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
  * Fills in the old and new values of a change to a key. The timeline does not store values (it has null instead), so
- * they are looked up in the key's history. A value stays null if it is not in the history, is too long, or is not valid
- * UTF-8. Other kinds of changes are returned as they are.
+ * they are looked up in the key's history. A value stays null if it is not in the history, is a secret, is too long,
+ * or is not valid UTF-8. Other kinds of changes are returned as they are.
  */
 export function withKeyValues(change: ChangeRecord, history: KvHistory): ChangeRecord {
 	const { kind, key, index, before, after } = change;
@@ -28,7 +28,7 @@ export function withKeyValues(change: ChangeRecord, history: KvHistory): ChangeR
 }
 
 function decodeShortText(revision: KvRevision | undefined): string | null {
-	const value = revision?.value;
+	const value = revision?.secret ? undefined : revision?.value;
 	if (value === undefined || value.length > valueBytesMax) return null;
 	try {
 		return decoder.decode(value);

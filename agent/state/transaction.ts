@@ -109,15 +109,16 @@ function writeKv(
 }
 
 function toKvWrite(operation: Operation<"kv">, verb: KvWrite["operation"]): KvWrite {
-	const { key, value, flags, index, session } = operation;
+	const { key, value, flags, index, session, secret } = operation;
+	const mark = secret === undefined ? undefined : { secret };
 	switch (verb) {
 		case "set":
-			return { operation: verb, key, value, flags };
+			return { operation: verb, key, value, flags, ...mark };
 		case "cas":
-			return { operation: verb, key, value, flags, index };
+			return { operation: verb, key, value, flags, index, ...mark };
 		case "lock":
 		case "unlock":
-			return { operation: verb, key, value, flags, session };
+			return { operation: verb, key, value, flags, session, ...mark };
 		case "delete":
 			return { operation: verb, key };
 		case "delete-cas":

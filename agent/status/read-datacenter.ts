@@ -69,16 +69,18 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 
 	const hasServer = !(leaderResult instanceof Error);
 	const hasLeader = leader !== "";
-	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys, incidentKeys] = await Promise.all([
-		readIf(hasServer, () => operator?.raftConfiguration(options)),
-		readIf(hasLeader, () => operator?.autopilotHealth(options)),
-		readIf(hasServer, () => internal?.serviceSummaries(options)),
-		readIf(hasServer, () => health.state("critical", options)),
-		readIf(hasServer, () => health.state("warning", options)),
-		readIf(hasLeader, () => endpoints.tools?.list(options)),
-		readIf(hasServer, () => endpoints.kv.list(deploymentPrefix, options)),
-		readIf(hasServer, () => request.readIncidents?.(options)),
-	]).finally(() => cancellation.abort());
+	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys, incidentKeys, secretKeys] =
+		await Promise.all([
+			readIf(hasServer, () => operator?.raftConfiguration(options)),
+			readIf(hasLeader, () => operator?.autopilotHealth(options)),
+			readIf(hasServer, () => internal?.serviceSummaries(options)),
+			readIf(hasServer, () => health.state("critical", options)),
+			readIf(hasServer, () => health.state("warning", options)),
+			readIf(hasLeader, () => endpoints.tools?.list(options)),
+			readIf(hasServer, () => endpoints.kv.list(deploymentPrefix, options)),
+			readIf(hasServer, () => request.readIncidents?.(options)),
+			readIf(hasServer, () => endpoints.kv.unreadable?.(options)),
+		]).finally(() => cancellation.abort());
 
 	const unanswered: Facts["unanswered"][number][] = [];
 	const recordFailure = <Value>(response: Result<Value> | Error, code: ProblemCode, subject: string) => {
@@ -122,6 +124,8 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		// into "unknown".
 		...parseDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		incidents: parseIncidents(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
+		// Consul and older servers fail this request, and have no secrets. Any other failure also hits the requests above.
+		unreadableSecrets: secretKeys instanceof Error ? [] : secretKeys.value,
 		knowsAllTools: announcedTools !== undefined && announcedTools.filteredByAcls !== true,
 		isFiltered: [services, criticalChecks, warningChecks, announcedTools].some(
 			(response) => response?.filteredByAcls === true,

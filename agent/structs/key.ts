@@ -2,7 +2,7 @@ import { encodeJson } from "../../lib/json/index.ts";
 import { bytes, u64, u64Exact } from "../../lib/msgpack/index.ts";
 import type { KvRecord } from "../state/index.ts";
 import { defineFields, type Form, field, optional, plainForm } from "./fields.ts";
-import { indexFields, text } from "./forms.ts";
+import { boolean, indexFields, text } from "./forms.ts";
 import { type RecordJson, recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";
 
@@ -27,6 +27,7 @@ const keyFields = defineFields<KvEntry>()({
 	value: field("Value", valueForm),
 	session: optional("Session", text),
 	...indexFields,
+	secret: optional("Secret", boolean as Form<true>, { isNewer: true }),
 });
 
 export const keyMsgpack = recordMsgpack<KvEntry>(keyFields);
@@ -37,11 +38,11 @@ export const keyMsgpack = recordMsgpack<KvEntry>(keyFields);
  */
 export const keyJson: RecordJson<KvEntry> = {
 	...recordJson<KvEntry>(keyFields),
-	text({ lockIndex, key, flags, value: content, session, createIndex, modifyIndex }) {
+	text({ lockIndex, key, flags, value: content, session, createIndex, modifyIndex, secret }) {
 		const sessionField = session === undefined ? "" : `,"Session":${encodeJson(session)}`;
 		return (
 			`{"LockIndex":${lockIndex},"Key":${encodeJson(key)},"Flags":${flags},"Value":${encodeValue(content)}` +
-			`${sessionField},"CreateIndex":${createIndex},"ModifyIndex":${modifyIndex}}`
+			`${sessionField},"CreateIndex":${createIndex},"ModifyIndex":${modifyIndex}${secret ? ',"Secret":true' : ""}}`
 		);
 	},
 };

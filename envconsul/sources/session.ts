@@ -118,6 +118,9 @@ export function openSession(options: {
 	const hasToken = Boolean(config.client.token ?? config.client.tokenFile);
 
 	const onResponse = (id: string, response: SourceResponse) => {
+		const secretValues = listSecretValues(response);
+		if (secretValues.length > 0) options.secrets.redactor.add(id, secretValues);
+
 		responses.set(id, response);
 		lostKeys.delete(id);
 		lastChange = { atMs: options.clock.nowMs(), cause: describeSource(response.source) };
@@ -198,4 +201,11 @@ export function openSession(options: {
 			client.close();
 		},
 	};
+}
+
+/** Returns the values of a response's keys that are marked as secrets, so that no message shows them. */
+function listSecretValues(response: SourceResponse): readonly string[] {
+	if (response.kind !== "prefix" && response.kind !== "key") return [];
+	const pairs = response.kind === "prefix" ? response.pairs : [response.pair];
+	return pairs.flatMap((pair) => (pair?.isSecret ? [Buffer.from(pair.value).toString()] : []));
 }

@@ -189,7 +189,7 @@ async function readPrefix(client: Client, source: PrefixSource, query: Query): P
 }
 
 function toPair(pair: KvPair): Pair {
-	return { key: pair.Key, value: kvBytes(pair), modifyIndex: pair.ModifyIndex };
+	return { key: pair.Key, value: kvBytes(pair), modifyIndex: pair.ModifyIndex, ...(pair.Secret && { isSecret: true }) };
 }
 
 async function readKey(client: Client, source: KeySource, query: Query): Promise<ReadResult<SourceResponse>> {

@@ -17,6 +17,7 @@ export interface Pair {
 	readonly key: string;
 	readonly value: Uint8Array;
 	readonly modifyIndex: number;
+	readonly isSecret?: true;
 }
 
 /** The latest response from a source. `kind` is the kind of the source (see source.ts). */

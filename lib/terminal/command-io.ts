@@ -6,6 +6,8 @@ export interface CommandIo {
 	readonly stderr: (text: string) => void;
 	/** Returns everything on standard input. Fails with `STDIN_TOO_LARGE` above the limit (default: 64 MiB). */
 	readonly stdin: (maxBytes?: number) => Promise<Buffer>;
+	/** Asks for a line without showing what is typed. Returns undefined if standard input is not a terminal. */
+	readonly askHidden?: (prompt: string) => Promise<string | undefined>;
 	readonly env: Readonly<Record<string, string | undefined>>;
 	/** Width of the terminal, or undefined if standard output is not a terminal. */
 	readonly columns?: number | undefined;

@@ -13,6 +13,8 @@ export interface KvPair {
 	readonly Session?: string;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;
+	/** disco only: marks a secret. With `?mask`, its `Value` is null. */
+	readonly Secret?: true;
 }
 
 /** An element of `GET /v1/kv-history/KEY` (disco only): a previous or the current state of a key. */
@@ -33,6 +35,8 @@ export interface KvRevision {
 	readonly Author: string;
 	/** The reason that the author gave (`?note=`), or empty. Older servers omit the field. */
 	readonly Note?: string;
+	/** Marks a secret, whose `Value` is always null here. */
+	readonly Secret?: true;
 }
 
 /** The response of `GET /v1/disco/keys/PREFIX`. */
@@ -61,8 +65,9 @@ export interface KvPageEntry {
 	 * Number of keys below a directory, excluding its marker (a key that equals the directory's name). Absent for keys.
 	 */
 	readonly Count?: number;
-	/** Size of the value in bytes. */
+	/** Size of the value in bytes. Absent for a secret. */
 	readonly Size?: number;
+	readonly Secret?: true;
 	readonly Flags?: number | bigint;
 	/** The session that locks the key. */
 	readonly Session?: string;

@@ -49,7 +49,7 @@ export const problemCodes = /* @__PURE__ */ [
 	["backup-old", "backup-failed", "notify-failed", "state-large", "state-full", "disk-low", "disk-full"] as const,
 	["etcd-unreachable", "etcd-refused", "etcd-no-space", "etcd-database-large"] as const,
 	["member-failed", "version-differs", "advertise-loopback", "clock-differs", "name-double"] as const,
-	["agent-token-rejected"] as const,
+	["agent-token-rejected", "secret-unreadable"] as const,
 	["address-gone", "gossip-keys-differ", "scripts-open", "remote-exec-open", "api-open"] as const,
 	["dns-silent", "dns-node-unknown", "dns-denied", "dns-not-forwarded", "name-not-dns"] as const,
 	["node-name-not-dns", "folder-unwritable", "folder-open", "descriptors-few"] as const,

@@ -28,6 +28,7 @@ const absentInConsul = {
 	routes: [],
 	deployments: new Map(),
 	runningDeployments: new Map(),
+	unreadableSecrets: [],
 } satisfies Partial<Facts>;
 
 /** Reads the facts for the status from the HTTP API of Consul. disco's agent collects its own. */

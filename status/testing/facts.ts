@@ -65,6 +65,7 @@ export const healthy: Facts = {
 	notifyFailures: [],
 	deployments: new Map(),
 	runningDeployments: new Map(),
+	unreadableSecrets: [],
 	members: [serverMember("n1")],
 	servers: [server("n1")],
 	isOnEtcd: false,

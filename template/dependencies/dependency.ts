@@ -51,6 +51,16 @@ export interface Fetched {
 	readonly filteredByAcls?: true;
 	/** Set if the agent has selected the instances with a filter or a prepared query. */
 	readonly selection?: Selection;
+	/** Set if the value comes from keys that are marked as secrets. */
+	readonly secrets?: KeySecrets;
+}
+
+/** The secret part of data that comes from the KV store. */
+export interface KeySecrets {
+	/** The values of the secret keys. */
+	readonly texts: readonly string[];
+	/** The data with those values redacted. */
+	readonly masked: unknown;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The data that templates use: one file for each kind of dependency, and the records that templates see. */
 export { datacentersDependency } from "./datacenters.ts";
 export { type DefaultProtection, defaultProtectionDependency, defaultSetKey } from "./default-protection.ts";
-export type { Dependency, Fetched, FetchOptions, NomadRead, Selection } from "./dependency.ts";
+export type { Dependency, Fetched, FetchOptions, KeySecrets, NomadRead, Selection } from "./dependency.ts";
 export { fileDependency } from "./file.ts";
 export { createHostAddressReader, hostAddressDependency } from "./host-address.ts";
 export { keyDependency, optionalKeyDependency } from "./key.ts";

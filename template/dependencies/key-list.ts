@@ -1,4 +1,5 @@
 import { kvBytes } from "../../client/index.ts";
+import { redacted } from "../../lib/secrets/redactor.ts";
 import type { KvPair } from "../../protocol/api/index.ts";
 import { bytesToText } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
@@ -38,7 +39,15 @@ function createKeyListDependency(
 		use: datacenter === undefined ? { Kind: "prefix", Name: prefix } : undefined,
 		async fetch({ client }, options) {
 			const response = await client.kv.list(prefix, withDatacenter(options, datacenter));
-			return toFetched(response, toValue(response.value.map((pair) => toKeyPairRecord(pair, prefix))));
+			const records = response.value.map((pair) => toKeyPairRecord(pair, prefix));
+			const fetched = toFetched(response, toValue(records));
+
+			const isSecret = (_: unknown, at: number) => response.value[at]?.Secret === true;
+			const texts = records.filter(isSecret).map(({ Value }) => Value);
+			if (texts.length === 0) return fetched;
+
+			const masked = records.map((record, at) => (isSecret(record, at) ? { ...record, Value: redacted } : record));
+			return { ...fetched, secrets: { texts, masked } };
 		},
 	};
 }

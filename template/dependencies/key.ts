@@ -1,4 +1,5 @@
 import { kvBytes } from "../../client/index.ts";
+import { redacted } from "../../lib/secrets/redactor.ts";
 import { bytesToText } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
@@ -30,7 +31,11 @@ function createKeyDependency(kind: "kv.block" | "kv.get", text: string, valueIfM
 		...(datacenter === undefined ? { key } : {}),
 		async fetch({ client }, options) {
 			const response = await client.kv.get(key, withDatacenter(options, datacenter));
-			return toFetched(response, response.value === undefined ? valueIfMissing : bytesToText(kvBytes(response.value)));
+			if (response.value === undefined) return toFetched(response, valueIfMissing);
+
+			const value = bytesToText(kvBytes(response.value));
+			const fetched = toFetched(response, value);
+			return response.value.Secret ? { ...fetched, secrets: { texts: [value], masked: redacted } } : fetched;
 		},
 	};
 }

@@ -23,9 +23,10 @@ export async function record(
 		plugin,
 		strict: true,
 		print: () => {},
-		onData({ id, secret }, value) {
+		onData({ id, secret }, value, keySecrets) {
+			const masked = secret === undefined ? (keySecrets?.masked ?? value) : redactMembers(value, secret);
 			if (config.showSecrets) received.set(id, value);
-			else received.set(secrets.redactor.redact(id), secret === undefined ? value : redactMembers(value, secret));
+			else received.set(secrets.redactor.redact(id), masked);
 		},
 	});
 

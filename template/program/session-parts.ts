@@ -2,7 +2,7 @@ import type { Client } from "../../client/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import type { Dependency, Selection } from "../dependencies/index.ts";
+import type { Dependency, KeySecrets, Selection } from "../dependencies/index.ts";
 import type { Haproxy } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { SourceWatch } from "../render/hot-reload.ts";
@@ -27,7 +27,7 @@ export interface SessionOptions {
 	/** Receives the output of `-dry`. By default, it goes to standard output. */
 	readonly print?: (text: string) => void;
 	/** Called with every value that arrives. */
-	readonly onData?: (dependency: Dependency, value: unknown) => void;
+	readonly onData?: (dependency: Dependency, value: unknown, secrets?: KeySecrets) => void;
 	/** Called when a balancer has started or reloaded its proxy. */
 	readonly onProxyLoaded?: () => void;
 }

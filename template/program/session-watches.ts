@@ -5,7 +5,7 @@ import type { Random } from "../../lib/env/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import type { SecretListener } from "../../lib/secrets/managed-secret.ts";
 import { createDenialTracker } from "../../protocol/tools/denial-tracker.ts";
-import type { Dependency, NomadRead, Selection } from "../dependencies/index.ts";
+import type { Dependency, KeySecrets, NomadRead, Selection } from "../dependencies/index.ts";
 import { unknownServiceWarner } from "../report/unknown-services.ts";
 import type { WatchHealth } from "../report/watch-health.ts";
 import { createWatches, type Runner } from "../runner/index.ts";
@@ -58,12 +58,12 @@ export function createSessionWatches(
 		return (await nomadReaderPromise)(...query);
 	};
 
-	const receive = (dependency: Dependency, value: unknown) => {
+	const receive = (dependency: Dependency, value: unknown, keySecrets?: KeySecrets) => {
 		const { id } = dependency;
 		health.received(id);
-		options.onData?.(dependency, value);
+		options.onData?.(dependency, value, keySecrets);
 		log.trace(`received ${id}`);
-		runner().received(id, value);
+		runner().received(id, value, keySecrets);
 	};
 
 	const createSecretListener = (dependency: Dependency): SecretListener => ({
@@ -101,12 +101,13 @@ export function createSessionWatches(
 		waitsForPermissions: !config.once || config.timeoutMs !== undefined,
 		errOnFailedLookup: config.errOnFailedLookup && config.once,
 		onAbsent: ({ id }) => health.absent(id),
-		onValue(dependency, value, index) {
+		onValue(dependency, value, index, keySecrets) {
 			const { id, secret, server } = dependency;
 			// Only responses from the agent are timed. `server` is set for other sources, such as Nomad.
 			if (server === undefined) times?.received(dependency, index);
 			if (secret !== undefined) secrets.redactor.add(id, value, secret);
-			receive(dependency, value);
+			if (keySecrets !== undefined) secrets.redactor.add(id, keySecrets.texts);
+			receive(dependency, value, keySecrets);
 		},
 		onResponse({ id }) {
 			health.succeeded(id);

@@ -26,7 +26,8 @@ export class SecretFiles {
 			},
 			execute: async (lookup, pacer) => {
 				const rendering = await template.execute(lookup, pacer);
-				if (rendering.used.some(({ secret }) => secret !== undefined)) this.#marked.add(position);
+				if (rendering.used.some((each) => (each.secret ?? lookup(each)?.secrets) !== undefined))
+					this.#marked.add(position);
 				return rendering;
 			},
 		};

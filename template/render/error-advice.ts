@@ -26,7 +26,7 @@ export function collectAdvice(error: Error, execution?: Execution): string {
 /** Names the query that has returned an empty list. */
 function describeOrigin(list: unknown, { used, lookup }: Execution): string {
 	// The argument of a query may be derived from a secret in a way that cannot be recognized.
-	const usesSecret = used.some(({ secret }) => secret !== undefined);
+	const usesSecret = used.some((each) => (each.secret ?? lookup(each)?.secrets) !== undefined);
 	const lists = used.flatMap((dependency) => {
 		const value = lookup(dependency)?.value;
 		if (!Array.isArray(value)) return [];

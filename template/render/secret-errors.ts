@@ -7,11 +7,14 @@ import type { Lookup, Rendering } from "../runner/index.ts";
  * Returns a function that removes the secrets from further texts.
  */
 export function redactError(error: Error, { used }: Rendering, lookup: Lookup): (text: string) => string {
-	const secrets = used.filter(({ secret }) => secret !== undefined);
+	const secrets = used.filter((each) => (each.secret ?? lookup(each)?.secrets) !== undefined);
 	if (secrets.length === 0) return (text) => text;
 
 	const redactor = new Redactor();
-	for (const dependency of secrets) redactor.add(dependency.id, lookup(dependency)?.value, dependency.secret);
+	for (const dependency of secrets) {
+		const received = lookup(dependency);
+		redactor.add(dependency.id, received?.secrets?.texts ?? received?.value, dependency.secret);
+	}
 
 	// Go's errors have the form `... at <SOURCE EXCERPT>: REASON`.
 	const [, location = "", reason = error.message] = /^(.*? at <.*?>: )(.*)$/s.exec(error.message) ?? [];

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../lib/env/index.ts";
+import type { KeySecrets } from "../dependencies/index.ts";
 
 /** The value of one dependency. Each new value gets a new object, so that `!==` detects a change. */
 export interface Received {
 	readonly value: unknown;
+	readonly secrets?: KeySecrets;
 }
 
 interface Options {
@@ -19,7 +21,7 @@ export class ReceivedData {
 	/** Dependencies whose last read failed, with the time of the first of the consecutive failures. */
 	readonly #failingSinceMs = new Map<string, number>();
 	/** Buffers the data that arrives while a template is being executed. Undefined between executions. */
-	#held: (readonly [id: string, value: unknown])[] | undefined;
+	#held: (readonly [id: string, value: unknown, secrets: KeySecrets | undefined])[] | undefined;
 	readonly #options: Options;
 
 	constructor(options: Options) {
@@ -31,18 +33,19 @@ export class ReceivedData {
 	}
 
 	/** Stores new data and reports the change. Between `hold` and `release`, both are deferred. */
-	receive(id: string, value: unknown): void {
+	receive(id: string, value: unknown, secrets?: KeySecrets): void {
 		if (this.#held !== undefined) {
-			this.#held.push([id, value]);
+			this.#held.push([id, value, secrets]);
 			return;
 		}
 
 		// Skip equal values, which are common. For example, every registration changes the index of `services`, but rarely
 		// its content.
 		const known = this.#values.get(id);
-		if (!this.#options.reportEqual && known !== undefined && isDeepStrictEqual(known.value, value)) return;
+		const received = secrets === undefined ? { value } : { value, secrets };
+		if (!this.#options.reportEqual && isDeepStrictEqual(known, received)) return;
 
-		this.#values.set(id, { value });
+		this.#values.set(id, received);
 		this.#options.onChange(id);
 	}
 
@@ -55,7 +58,7 @@ export class ReceivedData {
 	release(): void {
 		const arrived = this.#held ?? [];
 		this.#held = undefined;
-		for (const [id, value] of arrived) this.receive(id, value);
+		for (const [id, value, secrets] of arrived) this.receive(id, value, secrets);
 	}
 
 	/** Records whether the last read of a dependency succeeded. Returns true if this differs from the previous read. */

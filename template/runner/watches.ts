@@ -1,7 +1,7 @@
 import { type Client, watch } from "../../client/index.ts";
 import { type Clock, pause, type Random, type Timer } from "../../lib/env/index.ts";
 import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
-import type { Dependency, Fetched, FetchOptions } from "../dependencies/index.ts";
+import type { Dependency, Fetched, FetchOptions, KeySecrets } from "../dependencies/index.ts";
 import { createStartOrder, type StartOrder } from "./start-order.ts";
 
 /**
@@ -69,7 +69,7 @@ export interface WatchSettings {
 	/** Called when the agent reports that the value does not exist (yet). */
 	readonly onAbsent: (dependency: Dependency) => void;
 	/** Called with each value. `index` comes from the response and identifies the state that the value belongs to. */
-	readonly onValue: (dependency: Dependency, value: unknown, index: number) => void;
+	readonly onValue: (dependency: Dependency, value: unknown, index: number, secrets?: KeySecrets) => void;
 	readonly onRetry: (dependency: Dependency, error: DiscoError, attempt: number, retryInMs: number) => void;
 	/** Called after each successful read. */
 	readonly onResponse: (dependency: Dependency) => void;
@@ -230,7 +230,7 @@ async function runWatch(
 			}
 
 			if (signal.aborted) return;
-			settings.onValue(dependency, response.value, response.index);
+			settings.onValue(dependency, response.value, response.index, (response as Fetched).secrets);
 			if (settings.firstValueOnly) return;
 
 			const remainingGapMs = receivedAtMs + responseGapMs - clock.monotonicMs();

@@ -44,7 +44,8 @@ afterEach(async () => {
 it("steps 2 to 5 lead from a clone to a rollback", { timeout: 1_210_000 }, () => {
 	const greets = (text: string) => `shows ${text} curl -s http://127.0.0.1:5000/api/hello`;
 	const [startFlask, changeKey] = blocks("toolkit", "Configure a program");
-	const upload = "curl -sk -u admin:correct-horse -T hello.txt https://shop.localhost/uploads/";
+	const upload =
+		'curl -sk -u "admin:$(disco kv get compose/shop/UPLOAD_PASSWORD)" -T hello.txt https://shop.localhost/uploads/';
 
 	const script = `
 ${prelude}
@@ -70,7 +71,7 @@ is_unchanged() { test "$(docker compose exec -T web printenv AWKWARD)" = "$awkwa
 ${section("settings", "Settings as variables")}
 is_unchanged
 shows 'prices in USD' visit
-${section("settings", "Secrets without Vault")}
+${section("settings", "Passwords")}
 shows stored ${upload}
 
 ${deployments()}

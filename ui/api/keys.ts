@@ -25,15 +25,16 @@ export interface KeyValue {
 	/** The index at which the key was created. */
 	readonly createdAt: number;
 	readonly session: string | undefined;
+	readonly isSecret?: true;
 }
 
 /**
  * A value to write with check-and-set. `index` is the modify index of the value to replace, or 0 if the key must not
- * exist yet.
+ * exist yet. `isSecret` sets or removes the mark of a secret; without it, the mark stays as it is.
  */
-export type NewValue = Pick<KeyValue, "key" | "bytes" | "flags" | "index">;
+export type NewValue = Pick<KeyValue, "key" | "bytes" | "flags" | "index"> & { readonly isSecret?: boolean };
 
-/** A previous or current state of a key. */
+/** A previous or current state of a key. A secret has no bytes here. */
 export interface Revision extends Omit<KvRevision, "Flags" | "Value"> {
 	readonly flags: string;
 	readonly bytes: Uint8Array<ArrayBuffer>;
@@ -106,7 +107,15 @@ export async function readKey(key: string, signal: AbortSignal): Promise<Page<Ke
 
 function toKeyValue({ Value: value, Flags: flags, ...pair }: KvPair): KeyValue {
 	const { Key: key, ModifyIndex: index, CreateIndex: createdAt, Session: session } = pair;
-	return { key, bytes: decodeBase64(value), flags: String(flags), index, createdAt, session };
+	return {
+		key,
+		bytes: decodeBase64(value),
+		flags: String(flags),
+		index,
+		createdAt,
+		session,
+		...(pair.Secret && { isSecret: true }),
+	};
 }
 
 /** Reads the previous values of a key, newest first. */
@@ -131,9 +140,15 @@ export function decodeBase64(base64: string | null): Uint8Array<ArrayBuffer> {
 }
 
 /** Writes a key. Returns false if it was modified after `index`. */
-export async function writeKey({ key, bytes, flags, index }: NewValue, note: string): Promise<boolean> {
-	const path = keyPath("kv", key, { cas: index, flags, ...auditParameters(note) });
+export async function writeKey({ key, bytes, flags, index, isSecret }: NewValue, note: string): Promise<boolean> {
+	const endpoint = isSecret === undefined ? "kv" : "disco/kv-secret";
+	const path = keyPath(endpoint, key, { cas: index, flags, plain: isSecret === false, ...auditParameters(note) });
 	return (await sendWrite("PUT", path, bytes)).trim() === "true";
+}
+
+/** Has the server restore a revision, as a secret needs. Fails if the key was modified after `index`. */
+export function rollBackKey({ Key: key, Index: target }: Revision, index: number, note: string): Promise<BulkResult> {
+	return sendBulkChange(keyPath("disco/kv-rollback", key, { index: target, cas: index, ...auditParameters(note) }));
 }
 
 /** Deletes a key. Returns false if it was modified after `index`. */
@@ -149,7 +164,8 @@ export async function deleteKey({ key, index }: Pick<NewValue, "key" | "index">,
 export async function saveKey(value: NewValue, note: string): Promise<boolean> {
 	const holdsValue = async () => {
 		const { value: stored } = await readKey(value.key, AbortSignal.timeout(readBackTimeoutMs));
-		return stored !== null && stored.flags === value.flags && sameBytes(stored.bytes, value.bytes);
+		const hasMark = value.isSecret === undefined || value.isSecret === (stored?.isSecret === true);
+		return stored !== null && hasMark && stored.flags === value.flags && sameBytes(stored.bytes, value.bytes);
 	};
 
 	try {
@@ -235,23 +251,26 @@ export async function checkSyntax(text: string, language: string): Promise<KvChe
 
 /**
  * Reads keys, and folders with everything below them, in the format that `disco kv import` and `importKeys` accept.
- * `isComplete` is false if the token may not read some of them.
+ * `isComplete` is false if the token may not read some of them. Secrets are left out, and counted.
  */
 export async function exportKeys(
 	names: readonly string[],
-): Promise<{ readonly text: string; readonly isComplete: boolean }> {
+): Promise<{ readonly text: string; readonly isComplete: boolean; readonly secretCount: number }> {
 	const entries: string[] = [];
 	let isComplete = true;
+	let secretCount = 0;
 
 	for (const name of names) {
-		const path = keyPath("kv", name, { recurse: isFolder(name) });
+		const path = keyPath("kv", name, { recurse: isFolder(name), mask: true });
 		const response = await request(path, AbortSignal.timeout(exportTimeoutMs), {});
 		isComplete &&= !isPartial(response);
-		for (const { Key: key, Flags: flags, Value: value } of parseWithFlags(await response.text()) as readonly KvPair[]) {
+		const pairs = parseWithFlags(await response.text()) as readonly KvPair[];
+		secretCount += pairs.filter((pair) => pair.Secret).length;
+		for (const { Key: key, Flags: flags, Value: value } of pairs.filter((pair) => !pair.Secret)) {
 			const text = `"key": ${JSON.stringify(key)},\n\t\t"flags": ${flags},\n\t\t"value": ${JSON.stringify(value ?? "")}`;
 			entries.push(`\t{\n\t\t${text}\n\t}`);
 		}
 	}
 
-	return { text: `[\n${entries.join(",\n")}\n]\n`, isComplete };
+	return { text: `[\n${entries.join(",\n")}\n]\n`, isComplete, secretCount };
 }

@@ -11,6 +11,7 @@ import {
 	parseCertifiedNodeId,
 	readIdentity,
 	signerAccess,
+	signerFromIdentity,
 	unlockSealKey,
 	withoutOtherIncarnations,
 } from "../identity/index.ts";
@@ -42,6 +43,7 @@ export function enrollmentSettings(
 	return {
 		// Reread the identity file, because it changes when the CA is replaced.
 		signerAccess: () => signerAccess(readIdentity(dataDir) ?? identity),
+		storedSigner: () => signerFromIdentity(readIdentity(dataDir) ?? identity),
 		routesKey: identity.routesKey,
 		incarnation: identity.incarnation,
 		servers: parts.servers,

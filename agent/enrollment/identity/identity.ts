@@ -116,6 +116,8 @@ export interface CaKey {
 	 */
 	readonly certificate?: string;
 	readonly chain?: readonly string[];
+	/** See `Signer.sealedValueKeys`. */
+	readonly sealedValueKeys?: string;
 }
 
 const fileModes = { mode: 0o600 };

@@ -74,3 +74,4 @@ export {
 	unlockSealKey,
 	unsealSigner,
 } from "./signer.ts";
+export { inheritValueKeys, unlockValueKeys } from "./value-keys.ts";

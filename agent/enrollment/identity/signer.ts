@@ -38,6 +38,8 @@ export interface Signer {
 	 * its identity file.
 	 */
 	readonly sealKeys: Readonly<Record<string, string>>;
+	/** The value keys of all previous signers (see value-keys.ts), encrypted with the seal key. */
+	readonly sealedValueKeys?: string;
 }
 
 /** The secrets from a server's identity file with which it decrypts a signer's key. */
@@ -88,15 +90,16 @@ export function unlockSealKey(signer: Signer, { nodeId, privateKey, sealKey }: S
 
 /** Returns the signer's data in the form that a server's identity file stores. Fails with `SEAL_BROKEN`. */
 export function toCaKey(signer: Signer, access: SignerAccess): CaKey {
-	const { certificate, chain, sealedKey } = signer;
-	return { sealed: sealedKey, sealKey: unlockSealKey(signer, access), certificate, chain };
+	const { certificate, chain, sealedKey, sealedValueKeys } = signer;
+	const sealKey = unlockSealKey(signer, access);
+	return { sealed: sealedKey, sealKey, certificate, chain, ...(sealedValueKeys && { sealedValueKeys }) };
 }
 
 /** Returns the signer that is stored in a server's identity, or undefined on a client. */
 export function signerFromIdentity({ authorities, authorityKey }: Identity): Signer | undefined {
 	if (authorityKey === undefined) return undefined;
-	const { sealed: sealedKey, certificate = authorities.at(-1) ?? "", chain = [] } = authorityKey;
-	return { certificate, chain, sealedKey, sealKeys: {} };
+	const { sealed: sealedKey, certificate = authorities.at(-1) ?? "", chain = [], sealedValueKeys } = authorityKey;
+	return { certificate, chain, sealedKey, sealKeys: {}, ...(sealedValueKeys && { sealedValueKeys }) };
 }
 
 /**

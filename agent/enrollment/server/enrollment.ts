@@ -20,6 +20,7 @@ import {
 	parseDatacenterEntry,
 	provenAddresses,
 	routesKeyId,
+	type Signer,
 	type SignerAccess,
 	signAgentCertificate,
 	signDatacenterCertificate,
@@ -52,6 +53,8 @@ export interface EnrollmentSettings extends AdmissionSettings {
 	/** Returns this server's gossip key with the given reference. */
 	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
 	readonly datacenterLinks: DatacenterLinks;
+	/** Returns the signer in this server's identity file, which may be newer than the one in its state. */
+	readonly storedSigner?: () => Signer | undefined;
 	/** The secret with which balancers encrypt private keys (`Identity.routesKey`). */
 	readonly routesKey?: string | undefined;
 	/** Identifies the backup restore that this server's data descends from (`Identity.incarnation`). */
@@ -84,14 +87,15 @@ export function enrollmentEndpoints(server: Server, deps: Dependencies): Enrollm
 	const { datacenter, clock, logger, leadership } = deps;
 	const followers = createFollowers(server, { clock, leadership });
 	const loadCluster = (options: WriteOptions) => requireSecureCluster(server, deps, options);
+	const signerAccess = () => deps.settings?.signerAccess() ?? { nodeId: "", privateKey: "", sealKey: "" };
 	const rotation = caRotation(server, {
 		...deps,
 		followers,
-		signerAccess: () => deps.settings?.signerAccess() ?? { nodeId: "", privateKey: "", sealKey: "" },
+		signerAccess,
 		removeAgent: (node) => removeNode(server, deps, node),
 	});
 
-	followPrimary(server, { ...deps, followers, primary: () => deps.settings?.datacenterLinks.primary() });
+	followPrimary(server, { ...deps, followers, signerAccess, primary: () => deps.settings?.datacenterLinks.primary() });
 
 	return {
 		...joinTokenEndpoints(server, { loadCluster, datacenter, clock }),

@@ -10,7 +10,9 @@ import {
 	datacenterEntry,
 	datacenterSigner,
 	findSignerId,
+	inheritValueKeys,
 	parseDatacenterId,
+	type SignerAccess,
 	sealFor,
 } from "../identity/index.ts";
 import type { PrimaryConnection } from "./datacenter.ts";
@@ -47,6 +49,7 @@ export function followPrimary(
 		readonly primary: () => PrimaryConnection | undefined;
 		readonly datacenter: string;
 		readonly followers: Followers;
+		readonly signerAccess: () => SignerAccess;
 		readonly leadership: Leadership | undefined;
 		readonly clock: Clock;
 		readonly logger: Logger;
@@ -102,7 +105,9 @@ export function followPrimary(
 		const sealKeys: Record<string, string> = {};
 		for (const { nodeId, kind, isRemoved, publicKey } of table().admissions())
 			if (kind === "server" && !isRemoved && publicKey !== undefined) sealKeys[nodeId] = sealFor(publicKey, sealKey);
-		return { authorities, signer: { ...signer, sealKeys } };
+
+		const sealedValueKeys = inheritValueKeys(record.signer, deps.signerAccess(), sealKey);
+		return { authorities, signer: { ...signer, sealKeys, sealedValueKeys } };
 	}
 
 	/** Applies the primary datacenter's list of CAs, and renews this datacenter's CA if the primary has a new signer. */

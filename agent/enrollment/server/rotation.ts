@@ -12,7 +12,7 @@ import {
 	type WriteOptions,
 } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord, SignerContent } from "../../state/index.ts";
-import { caId, createSigner, type SignerAccess, sealFor, unlockSealKey } from "../identity/index.ts";
+import { caId, createSigner, inheritValueKeys, type SignerAccess, sealFor, unlockSealKey } from "../identity/index.ts";
 import { clusterTrustDomain } from "./consul-clients.ts";
 import { type Follower, type Followers, renewalWindowMs } from "./follow.ts";
 
@@ -219,8 +219,10 @@ async function advanceRotation(
 		if (waiting.length > 0 && !isTrustOverdue) return;
 
 		// Throws if this server would be unable to sign with the new CA.
-		unlockSealKey(next, signerAccess());
-		if (await updateEnrollment(server, record, { signer: next, rotation: rotationWithoutNext }))
+		const sealKey = unlockSealKey(next, signerAccess());
+		// The value keys are passed on only now, because a version without them may have begun the rotation.
+		const signer = { ...next, sealedValueKeys: inheritValueKeys(record.signer, signerAccess(), sealKey) };
+		if (await updateEnrollment(server, record, { signer, rotation: rotationWithoutNext }))
 			logger.info("a new CA now signs the cluster's certificates");
 		return;
 	}

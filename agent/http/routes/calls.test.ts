@@ -42,6 +42,8 @@ const samples: Readonly<Record<string, readonly (readonly [path: string, body?: 
 	"PUT /v1/coordinate/update": [["", { Node: "n1", Coord: { Vec: [0, 0, 0, 0, 0, 0, 0, 0] } }]],
 	"PUT /v1/disco/kv-copy/": [["a?to=b"]],
 	"PUT /v1/disco/kv-import/": [["", [{ key: "a" }]]],
+	"PUT /v1/disco/kv-import-secrets/": [["", [{ key: "a" }]]],
+	"PUT /v1/disco/kv-rollback/": [["a?index=1&cas=1"]],
 	"PUT /v1/disco/kv-delete": [["", ["a"]]],
 	"PUT /v1/disco/kv-undo": [["?index=1"]],
 	"POST /v1/query": [["", { Name: "q", Service: { Service: "web" } }]],

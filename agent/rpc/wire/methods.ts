@@ -184,6 +184,9 @@ export const methods = {
 	signAgent: method("Disco.SignAgent", signAgentRequest, signServiceReply),
 	kvHistory: method("Disco.KVHistory", structs.keyRequest, structs.kvHistory),
 	kvHistoryKeys: method("Disco.KVHistoryKeys", structs.keyRequest, structs.indexedKeyList),
+	/** Like `kvApply`, but also sets or removes the mark of a secret, which other servers would silently ignore. */
+	kvApplyMark: method("Disco.KVApplyMark", structs.kvsRequest, bool),
+	kvUnreadable: method("Disco.KVUnreadable", structs.keyRequest, structs.indexedKeyList),
 	kvPage: method("Disco.KVPage", structs.kvPageRequest, structs.kvPage),
 	kvChange: method("Disco.KVChange", structs.kvChangeRequest, structs.kvChanged),
 	keepKvHistory: method("Disco.KeepKVHistory", structs.keepHistoryRequest, empty),

@@ -37,7 +37,8 @@ const stringMap = recordOf(string);
 /** The author and note of a write. These fields exist only in disco. */
 const origin = { Author: omitEmpty(string), Note: omitEmpty(string) };
 export const kvsRequest = struct({ Datacenter: string, Op: string, DirEnt: keyMsgpack, Token: string, ...origin });
-export const keyRequest = struct({ Datacenter: string, Key: string, ...queryOptions });
+/** `MaskSecrets` exists only in disco. */
+export const keyRequest = struct({ Datacenter: string, Key: string, ...queryOptions, MaskSecrets: omitEmpty(bool) });
 /** `Seperator` is misspelled in Consul too. */
 export const keyListRequest = struct({ Datacenter: string, Prefix: string, Seperator: string, ...queryOptions });
 export const indexedDirEntries = struct({ Entries: list(keyMsgpack), ...queryMeta });
@@ -276,6 +277,7 @@ const kvRevision = struct({
 	TimeMs: float64,
 	Author: string,
 	Note: omitEmpty(string),
+	Secret: omitEmpty(bool),
 });
 export const kvHistory = struct({ Revisions: list(kvRevision), ...queryMeta });
 
@@ -306,14 +308,15 @@ const kvPageEntry = struct({
 	ModifyIndex: u64,
 	HasLine: bool,
 	Line: string,
+	Secret: omitEmpty(bool),
 });
 export type WireKvPageEntry = Infer<typeof kvPageEntry>;
 /** `Next` is empty on the last page. */
 export const kvPage = struct({ Entries: list(kvPageEntry), Next: string, Total: i64, ...queryMeta });
 
 /**
- * A change to several keys: `copy`, `import`, `delete` or `undo`. Fields that do not apply to its `Kind` have their
- * zero value.
+ * A change to keys: `copy`, `import`, `import-secrets`, `delete`, `undo` or `rollback`. Fields that do not apply to its
+ * `Kind` have their zero value.
  */
 export const kvChangeRequest = struct({
 	Datacenter: string,
@@ -323,9 +326,10 @@ export const kvChangeRequest = struct({
 	To: string,
 	IsMove: bool,
 	Overwrites: bool,
-	Entries: list(struct({ Key: string, Value: bytes, Flags: u64Exact })),
+	Entries: list(struct({ Key: string, Value: bytes, Flags: u64Exact, Secret: omitEmpty(bool) })),
 	Names: list(string),
 	Index: u64,
+	ExpectedIndex: omitEmpty(u64),
 	IsDry: bool,
 	PreviewID: string,
 	Token: string,

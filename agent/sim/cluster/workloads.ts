@@ -1,5 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Leadership, Endpoints as ServerEndpoints } from "../../endpoints/index.ts";
+import type { EnrollmentSettings } from "../../enrollment/server/index.ts";
 import type { CommandResult, StateQuota } from "../../fsm/index.ts";
 import type { ReplicatedLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
@@ -27,6 +28,8 @@ export interface Workload {
 	readonly acl?: AclSettings;
 	/** Creates the quota for a starting server, if the workload needs one. */
 	readonly quota?: (startedServer: StartedServer) => StateQuota;
+	/** Returns what a starting server has from its identity file, if the workload needs a secure cluster. */
+	readonly enrollment?: (startedServer: StartedServer) => EnrollmentSettings;
 	/** Called when a server has started. */
 	readonly onServerStarted?: (startedServer: StartedServer & { readonly endpoints: ServerEndpoints }) => void;
 	/** Runs in parallel with the other clients and the faults until `shouldStop` returns true. */
@@ -44,11 +47,13 @@ export function openEndpoints(
 	{ leaderAddress, ...startedServer }: StartedServer & { readonly leaderAddress: () => string },
 ): Endpoints {
 	const acl = world.workloads.find((workload) => workload.acl !== undefined)?.acl;
+	const enrollment = world.workloads.find((workload) => workload.enrollment !== undefined)?.enrollment?.(startedServer);
 	const endpoints = createServerEndpoints({
 		...startedServer,
 		random: world.random,
 		datacenter: "dc1",
 		quota: world.workloads.find((workload) => workload.quota !== undefined)?.quota?.(startedServer),
+		enrollment: () => enrollment,
 		leaderAddress,
 		peerAddresses: () => [],
 		...(acl === undefined ? {} : { acl }),

@@ -1,8 +1,7 @@
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import { collectInSteps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { decodeSnapshotRecords } from "../../fsm/index.ts";
-import type { SnapshotRecord } from "../../state/index.ts";
+import { decodeSnapshotRecords, type StoredKind } from "../../fsm/index.ts";
 import { decodeArchive, encodeArchive } from "../archive.ts";
 import { writeConsulState } from "./write-consul-state.ts";
 
@@ -23,7 +22,7 @@ export async function convertToConsulArchive(
 	{ nowMs, beforeJoin }: { readonly nowMs: number; readonly beforeJoin: boolean },
 ): Promise<ConsulArchive> {
 	const { meta, state } = await decodeArchive(archive);
-	const leftOut = new Map<SnapshotRecord["kind"], number>();
+	const leftOut = new Map<StoredKind, number>();
 	const converted = writeConsulState(decodeSnapshotRecords(state), meta.Index, leftOut, { beforeJoin });
 	const pieces = await inSlices(collectInSteps(converted), nodeClock);
 	return { archive: encodeArchive({ index: meta.Index, term: meta.Term, nowMs }, pieces), leftOut };

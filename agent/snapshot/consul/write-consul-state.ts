@@ -1,5 +1,6 @@
 import { type Codec, string, struct, u64, Writer } from "../../../lib/msgpack/index.ts";
 import { policyMessage, roleMessage, tokenMessage } from "../../endpoints/index.ts";
+import { type StoredKind, storedKind } from "../../fsm/index.ts";
 import { registerRequest } from "../../rpc/index.ts";
 import type {
 	AclRoleRecord,
@@ -65,7 +66,7 @@ const indexKinds: ReadonlySet<SnapshotRecord["kind"]> = new Set([
 export function* writeConsulState(
 	records: Iterable<SnapshotRecord>,
 	lastIndex: number,
-	leftOut: Map<SnapshotRecord["kind"], number>,
+	leftOut: Map<StoredKind, number>,
 	{ beforeJoin = false }: { readonly beforeJoin?: boolean } = {},
 ): Generator<Uint8Array> {
 	const writer = new Writer(pieceSizeBytes * 2);
@@ -101,8 +102,10 @@ export function* writeConsulState(
 		} else if (indexKinds.has(record.kind)) {
 			indexes.push(record);
 		} else {
-			const isWritten = writeStandalone(record as { kind: Kind; value: never }, write);
-			if (!isWritten) leftOut.set(record.kind, (leftOut.get(record.kind) ?? 0) + 1);
+			// Consul would serve the encrypted value of a secret, so secrets are left out.
+			const kind = storedKind(record);
+			const isWritten = kind === record.kind && writeStandalone(record as { kind: Kind; value: never }, write);
+			if (!isWritten) leftOut.set(kind, (leftOut.get(kind) ?? 0) + 1);
 		}
 	}
 

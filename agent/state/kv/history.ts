@@ -251,7 +251,7 @@ const noRevisions: readonly KvRevision[] = [];
 
 /**
  * Adds a revision to a key's list, keeping at most `keepCount`. Returns the new list, the key's previous state if that
- * was added too, and the revisions that were dropped.
+ * was added too, and the revisions that were dropped. A secret drops all revisions up to the last plain value.
  */
 function addRevision(
 	stored: readonly KvRevision[],
@@ -266,17 +266,23 @@ function addRevision(
 	// If the key has no revisions yet, also store the state that this write replaces, so that the write can be reverted.
 	const needsPreviousState =
 		stored.length === 0 && keepCount > 1 && before !== undefined && before.modifyIndex < revision.index;
-	const previous = needsPreviousState ? previousState(before, revision.index) : undefined;
+	const mayKeepPreviousState = !revision.secret || before?.secret;
+	const previous = needsPreviousState && mayKeepPreviousState ? previousState(before, revision.index) : undefined;
 
 	// A second write to the key at the same index, in one transaction, replaces the first write's revision.
 	const end = stored.at(-1)?.index === revision.index ? stored.length - 1 : stored.length;
-	const start = Math.max(0, end + 1 - keepCount);
+	const afterPlainValues = revision.secret ? stored.findLastIndex(hasPlainValue) + 1 : 0;
+	const start = Math.max(0, end + 1 - keepCount, Math.min(afterPlainValues, end));
 	Object.freeze(revision);
 	const kept = previous === undefined ? sliceAndAppend(stored, start, end, revision) : [previous, revision];
 
 	const keepsAll = start === 0 && end === stored.length;
 	const forgotten = keepsAll ? noRevisions : stored.filter((_, at) => at < start || at >= end);
 	return { kept, previous, forgotten };
+}
+
+function hasPlainValue({ value, secret }: KvRevision): boolean {
+	return value !== undefined && !secret;
 }
 
 /**
@@ -296,8 +302,9 @@ function sliceAndAppend(
 }
 
 /** Converts the record that a write replaces into a revision. Its time and author are unknown. */
-function previousState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: number): KvRevision {
-	return Object.freeze({ key, index: modifyIndex, value, flags, timeMs: 0, author: "", replacedAt });
+function previousState({ key, modifyIndex, value, flags, secret }: KvRecord, replacedAt: number): KvRevision {
+	const revision = { key, index: modifyIndex, value, flags, timeMs: 0, author: "", replacedAt };
+	return Object.freeze(secret ? { ...revision, secret } : revision);
 }
 
 function* flatten(lists: Iterable<readonly KvRevision[]>): Generator<KvRevision> {

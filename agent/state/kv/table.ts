@@ -5,7 +5,7 @@ import { byteOrderKey, compositeKey, flatCopy } from "../byte-order.ts";
 import { DeletedTree } from "../deleted-tree.ts";
 import type { Journal } from "../journal.ts";
 import { OrderedMap } from "../ordered-map.ts";
-import type { KvRecord, KvRevision, KvWrite, QueryResult, WriteOrigin } from "../records.ts";
+import type { KvContent, KvRecord, KvRevision, KvWrite, QueryResult, WriteOrigin } from "../records.ts";
 import { keyBytes } from "../sizes.ts";
 import type { Timeline } from "../timeline.ts";
 import { lockChange } from "../timeline-changes.ts";
@@ -52,6 +52,8 @@ export class KvTable {
 	readonly #tombstones: Tombstones;
 	/** The locked keys, indexed by session and then by key. Derived from the records. */
 	readonly #lockedKeys: OrderedMap<string>;
+	/** The records that are secrets. Derived from the records. */
+	readonly #secrets: OrderedMap<KvRecord>;
 	/** A large recursive delete whose keys do not all have tombstones yet. */
 	#pendingDelete: DeletedTree | undefined;
 	/** Large recursive deletes whose keys still count toward `sizeBytes`. */
@@ -79,6 +81,7 @@ export class KvTable {
 		this.#records = new OrderedMap<KvRecord>(deps.journal, keyBytes);
 		this.#tombstones = new Tombstones(deps.journal);
 		this.#lockedKeys = new OrderedMap(deps.journal);
+		this.#secrets = new OrderedMap(deps.journal);
 		this.#views = new KvViews((prefix) => this.#indexesOfPrefix(prefix));
 	}
 
@@ -139,6 +142,19 @@ export class KvTable {
 		return this.#records.listByPrefix(byteOrderKey(prefix));
 	}
 
+	isSecret(key: string): boolean {
+		return this.#secrets.size > 0 && this.#secrets.has(byteOrderKey(key));
+	}
+
+	hasSecrets(prefix: string): boolean {
+		return this.#secrets.size > 0 && this.#secrets.firstPrefixed(byteOrderKey(prefix)) !== undefined;
+	}
+
+	/** Returns the secrets under a prefix, in byte order. */
+	secrets(prefix: string): readonly KvRecord[] {
+		return this.#secrets.listByPrefix(byteOrderKey(prefix));
+	}
+
 	/** Returns the stored revisions of a key, oldest first. */
 	history(key: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRevision[]> {
 		watchSet?.add(this.#watches, "key", key);
@@ -160,9 +176,12 @@ export class KvTable {
 
 	/**
 	 * Applies a write. Returns false if the condition of a cas, lock, unlock or delete-cas is not met. A lock can fail
-	 * with `SESSION_UNKNOWN`.
+	 * with `SESSION_UNKNOWN`. A plain value fails with `KV_BUSY` if the key has become a secret since it was proposed.
 	 */
 	write(index: number, write: KvWrite, origin: WriteOrigin = unknownOrigin): boolean {
+		if ("value" in write && write.secret === undefined && this.isSecret(write.key))
+			throw new DiscoError("KV_BUSY", `key ${write.key} was marked as a secret at the same time; try again`);
+
 		this.#origin = origin;
 		switch (write.operation) {
 			case "set":
@@ -233,6 +252,7 @@ export class KvTable {
 	load(record: KvRecord): void {
 		this.#records.set(byteOrderKey(record.key), Object.freeze(record));
 		this.#addLock(record.session, record.key);
+		if (record.secret) this.#secrets.set(byteOrderKey(record.key), record);
 	}
 
 	/** Sets the index and the tombstones at the end of a restore. */
@@ -270,7 +290,7 @@ export class KvTable {
 	}
 
 	/** Writes a value. A locked key stays locked, but its `lockIndex` becomes 0, as it does in Consul. */
-	#set(index: number, write: { readonly key: string; readonly value: Uint8Array; readonly flags: bigint }): void {
+	#set(index: number, write: KvContent): void {
 		const existing = this.#records.get(byteOrderKey(write.key));
 		this.#store(index, existing, {
 			key: write.key,
@@ -278,6 +298,7 @@ export class KvTable {
 			flags: write.flags,
 			session: existing?.session,
 			lockIndex: 0,
+			secret: write.secret,
 		});
 	}
 
@@ -286,7 +307,7 @@ export class KvTable {
 			throw new DiscoError("SESSION_UNKNOWN", `invalid session ${JSON.stringify(write.session)}`);
 		}
 
-		const { key, value, flags, session } = write;
+		const { key, value, flags, session, secret } = write;
 		const existing = this.#records.get(byteOrderKey(key));
 		const isHeldByOther = existing?.session !== undefined && existing.session !== session;
 		if (isHeldByOther) return false;
@@ -294,15 +315,15 @@ export class KvTable {
 		// `lockIndex` counts acquisitions, so it does not advance if the session already holds the lock.
 		const isAlreadyHeld = existing?.session === session;
 		const lockIndex = (existing?.lockIndex ?? 0) + (isAlreadyHeld ? 0 : 1);
-		this.#store(index, existing, { key, value, flags, session, lockIndex });
+		this.#store(index, existing, { key, value, flags, session, lockIndex, secret });
 		return true;
 	}
 
 	#unlock(index: number, write: KvWrite & { operation: "lock" | "unlock" }): boolean {
-		const { key, value, flags, session } = write;
+		const { key, value, flags, session, secret } = write;
 		const existing = this.#records.get(byteOrderKey(key));
 		if (existing === undefined || existing.session !== session) return false;
-		this.#store(index, existing, { key, value, flags, session: undefined, lockIndex: existing.lockIndex });
+		this.#store(index, existing, { key, value, flags, session: undefined, lockIndex: existing.lockIndex, secret });
 		return true;
 	}
 
@@ -320,6 +341,7 @@ export class KvTable {
 		if (existing === undefined) return;
 		this.#records.delete(orderKey);
 		this.#removeLock(existing.session, key);
+		if (existing.secret) this.#secrets.delete(orderKey);
 
 		this.#tombstones.add(key, index);
 		this.#history.add(deletionRevision(key, { index, origin: this.#origin }), existing);
@@ -346,6 +368,7 @@ export class KvTable {
 		}
 
 		const records = this.#records.takePrefixed(orderKey);
+		if (this.hasSecrets(prefix)) this.#secrets.takePrefixed(orderKey);
 		const locks = [...this.#lockedKeys.entries()].filter(([, key]) => key.startsWith(prefix));
 		for (const [lock] of locks) this.#lockedKeys.delete(lock);
 
@@ -371,15 +394,28 @@ export class KvTable {
 	#store(
 		index: number,
 		existing: KvRecord | undefined,
-		content: Omit<KvRecord, "createIndex" | "modifyIndex" | "session"> & { readonly session: string | undefined },
+		content: Pick<KvRecord, "key" | "value" | "flags" | "lockIndex"> & {
+			readonly session: string | undefined;
+			readonly secret?: boolean | undefined;
+		},
 	): void {
 		const { key, value, flags, session, lockIndex } = content;
-		const hasSameValue = existing !== undefined && existing.flags === flags && sameBytes(existing.value, value);
+		const secret = content.secret || undefined;
+		const hasSameValue =
+			existing !== undefined &&
+			existing.flags === flags &&
+			existing.secret === secret &&
+			sameBytes(existing.value, value);
 		if (hasSameValue && existing.lockIndex === lockIndex && existing.session === session) return;
 
 		const createIndex = existing?.createIndex ?? index;
-		const record = { key, value, flags, lockIndex, createIndex, modifyIndex: index };
-		this.#records.set(byteOrderKey(key), Object.freeze(session === undefined ? record : { ...record, session }));
+		const fields = { key, value, flags, lockIndex, createIndex, modifyIndex: index };
+		const marked = secret ? { ...fields, secret } : fields;
+		const record = Object.freeze(session === undefined ? marked : { ...marked, session });
+		this.#records.set(byteOrderKey(key), record);
+
+		if (secret) this.#secrets.set(byteOrderKey(key), record);
+		else if (existing?.secret) this.#secrets.delete(byteOrderKey(key));
 
 		if (existing?.session !== session) {
 			this.#removeLock(existing?.session, key);
@@ -391,7 +427,8 @@ export class KvTable {
 		if (!hasSameValue) {
 			const { timeMs, author, note } = this.#origin;
 			// Avoid a spread in the common case, because objects created with one need more memory.
-			const revision = { key, index, value, flags, timeMs, author };
+			const unmarked = { key, index, value, flags, timeMs, author };
+			const revision = secret ? { ...unmarked, secret } : unmarked;
 			this.#history.add(note === undefined ? revision : { ...revision, note }, existing);
 			// The timeline stores null instead of the values, which are looked up in the history when needed.
 			this.#timeline.add(

@@ -9,9 +9,11 @@ import {
 	signerFromIdentity,
 	toCaKey,
 	unlockSealKey,
+	unlockValueKeys,
 	unsealRoutesKey,
 } from "../../../agent/enrollment/identity/index.ts";
 import {
+	openSecretValue,
 	reachableServers,
 	readSnapshotContent,
 	type SnapshotContent,
@@ -20,6 +22,7 @@ import {
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { describeFileError } from "../../../lib/node/file-reason.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
+import { listWithMore } from "../../../lib/text/lists.ts";
 
 /**
  * The keys and settings of a lost cluster, which `disco cluster init -restore-identity` reads from the identity file of
@@ -96,6 +99,16 @@ export async function readPreviousCluster(file: string, snapshot: SnapshotConten
 		// Agents follow the servers with the highest incarnation, so each restore must use a higher number than the last.
 		incarnation: Math.max(Math.floor(nodeClock.nowMs()), (identity.incarnation ?? 0) + 1),
 	};
+}
+
+/** Names the snapshot's secret keys that a cluster with the keys of `previous` could not decrypt, if there are any. */
+export function describeLostSecrets({ records }: SnapshotContent, { signer }: PreviousCluster): string | undefined {
+	const keys = unlockValueKeys({ ...signer, sealKeys: {} }, { nodeId: "", privateKey: "", sealKey: signer.sealKey });
+	const lost = records.flatMap(({ kind, value }) =>
+		kind === "kv" && value.secret && openSecretValue(value.value, keys) === undefined ? [value.key] : [],
+	);
+	if (lost.length === 0) return undefined;
+	return `the identity file cannot decrypt the secrets ${listWithMore(lost, 5)}; copy it again from one of the cluster's servers`;
 }
 
 /** Returns the snapshot's record of the cluster's CAs and keys, which only a secure cluster has. */

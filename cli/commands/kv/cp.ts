@@ -59,11 +59,26 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
 				}
 
-				const wasCopiedAtomically = pairs.length > 1 && (await copyAtomically(client, { from, to, move, force }));
+				if (!recurse && from.endsWith("/") && pairs[0]?.Secret)
+					throw new DiscoError(
+						"ARGUMENT_INVALID",
+						"a secret whose name ends in a slash can be copied only with -recurse",
+					);
+
+				// Only the server can copy a secret, because a transaction cannot mark a key.
+				const hasSecrets = pairs.some(({ Secret }) => Secret);
+				const wasCopiedAtomically =
+					(pairs.length > 1 || hasSecrets) && (await copyAtomically(client, { from, to, recurse, move, force }));
 				if (wasCopiedAtomically) {
 					io.stdout(pairs.map((pair) => formatResultLine(move, pair.Key, destinationKey(pair))).join(""));
 					return 0;
 				}
+
+				if (hasSecrets)
+					throw new DiscoError(
+						"KV_CHANGE_TOO_LARGE",
+						"keys with secrets are copied only in one step, and these are too many; nothing was written. Use a longer prefix",
+					);
 
 				// Otherwise, write the keys in a series of transactions. A copy takes up to two operations per key, and a move
 				// three. All operations for one key must be in the same transaction.
@@ -93,7 +108,7 @@ function batchConflictError(errors: readonly { readonly What: string }[], writte
 }
 
 /**
- * Copies all keys below a prefix atomically. Returns false if the agent cannot do that, either because it has no such
+ * Copies a key or a prefix atomically. Returns false if the agent cannot do that, either because it has no such
  * endpoint (404, from Consul) or because the data exceeds the size limit for an atomic copy (413).
  */
 async function copyAtomically(
@@ -101,11 +116,18 @@ async function copyAtomically(
 	{
 		from,
 		to,
+		recurse,
 		move,
 		force,
-	}: { readonly from: string; readonly to: string; readonly move: boolean; readonly force: boolean },
+	}: {
+		readonly from: string;
+		readonly to: string;
+		readonly recurse: boolean;
+		readonly move: boolean;
+		readonly force: boolean;
+	},
 ): Promise<boolean> {
-	const options = { recurse: true, move, overwrite: force };
+	const options = { recurse, move, overwrite: force };
 	try {
 		// Without -force, use a dry run to check that none of the destination keys exists.
 		if (!force) {
@@ -130,13 +152,13 @@ function formatResultLine(move: boolean, from: string, to: string): string {
 }
 
 async function readAllKeys(client: Client, prefix: string, hidden: HiddenEntries): Promise<readonly KvPair[]> {
-	const stored = await client.kv.list(prefix);
+	const stored = await client.kv.list(prefix, { mask: true });
 	await hidden.refuse(stored, keysBelow(prefix));
 	return stored.value;
 }
 
 async function readSingleKey(client: Client, key: string): Promise<readonly KvPair[]> {
-	const { value } = await client.kv.get(key);
+	const { value } = await client.kv.get(key, { mask: true });
 	return value === undefined ? [] : [value];
 }
 

@@ -11,11 +11,18 @@ import { keysBelow } from "../../input/hidden-entries.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { previewValue } from "./preview.ts";
 import { isJsonOutput, parseKvOutput } from "./printed.ts";
+import { maskedValue } from "./secrets.ts";
 
 const exitCodeDifferent = 1;
 
 /** Maps keys to values in base64. */
 type Entries = ReadonlyMap<string, string>;
+
+/** One side of the comparison. */
+interface Side {
+	readonly entries: Entries;
+	readonly secretKeys: readonly string[];
+}
 
 export const kvDiff = simpleCommand({
 	usage: "[options] FROM TO",
@@ -37,30 +44,39 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 		const [from = "", to = ""] = rest.map((each) => (isFileArgument(each) ? each : cleanKey(each)));
 
 		return withClient(values, io, async (client, read, hidden) => {
-			const readStoredEntries = async (argument: string): Promise<Entries | undefined> => {
+			const readStoredEntries = async (argument: string): Promise<Side | undefined> => {
 				if (isFileArgument(argument)) return undefined;
 				const stored = await client.kv.list(argument, read);
 				await hidden.refuse(stored, keysBelow(argument));
-				return new Map(stored.value.map(({ Key, Value }) => [Key, Value ?? ""]));
+				return {
+					entries: new Map(stored.value.map(({ Key, Value }) => [Key, Value ?? ""])),
+					secretKeys: stored.value.filter(({ Secret }) => Secret).map(({ Key }) => Key),
+				};
 			};
 
 			// Read the prefixes before the files, because the stored keys help to parse a file.
 			const storedLeft = await readStoredEntries(from);
 			const storedRight = await readStoredEntries(to);
 			const isBase64 = values.base64 === true;
-			const left = storedLeft ?? (await readFileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
-			const right = storedRight ?? (await readFileEntries(to.slice(1), { other: from, stored: storedLeft, isBase64 }));
+			const left =
+				storedLeft ?? (await readFileEntries(from.slice(1), { other: to, stored: storedRight?.entries, isBase64 }));
+			const right =
+				storedRight ?? (await readFileEntries(to.slice(1), { other: from, stored: storedLeft?.entries, isBase64 }));
 
-			if (storedLeft?.size === 0) io.stderr(`${emptyPrefixWarning(rest[0] ?? "")}\n`);
-			if (storedRight?.size === 0) io.stderr(`${emptyPrefixWarning(rest[1] ?? "")}\n`);
+			if (storedLeft?.entries.size === 0) io.stderr(`${emptyPrefixWarning(rest[0] ?? "")}\n`);
+			if (storedRight?.entries.size === 0) io.stderr(`${emptyPrefixWarning(rest[1] ?? "")}\n`);
 
 			// When two prefixes are compared, strip them from the keys. A file contains full keys, so the other side then
 			// keeps its prefix too.
 			const usesFullKeys = isFileArgument(from) || isFileArgument(to);
-			const changes = findChanges(
-				usesFullKeys ? left : withoutPrefix(left, from),
-				usesFullKeys ? right : withoutPrefix(right, to),
-			);
+			const before = usesFullKeys ? left : withoutPrefix(left, from);
+			const after = usesFullKeys ? right : withoutPrefix(right, to);
+			// A key that is a secret on one side is masked on both, because the other value is probably a password too.
+			const secretKeys = new Set([...before.secretKeys, ...after.secretKeys]);
+			const changes = findChanges(before.entries, after.entries).map((change) => ({
+				...change,
+				isSecret: secretKeys.has(change.key),
+			}));
 
 			if (values.quiet !== true) io.stdout(json ? jsonText(changes.map(changeToJson)) : formatChanges(changes));
 			return changes.length === 0 ? 0 : exitCodeDifferent;
@@ -78,6 +94,7 @@ interface Change {
 	readonly key: string;
 	readonly before: string | undefined;
 	readonly after: string | undefined;
+	readonly isSecret?: boolean;
 }
 
 /** Returns the keys that differ, sorted. */
@@ -92,18 +109,25 @@ function formatChanges(changes: readonly Change[]): string {
 	return changes.map((change) => `${formatChange(change)}\n`).join("");
 }
 
-function formatChange({ key, before, after }: Change): string {
-	if (after === undefined) return `- ${key}: ${previewValue(before)}`;
-	if (before === undefined) return `+ ${key}: ${previewValue(after)}`;
-	return `~ ${key}: ${previewValue(before)} -> ${previewValue(after)}`;
+function formatChange({ key, before, after, isSecret }: Change): string {
+	const preview = isSecret ? () => maskedValue : previewValue;
+	if (after === undefined) return `- ${key}: ${preview(before)}`;
+	if (before === undefined) return `+ ${key}: ${preview(after)}`;
+	return `~ ${key}: ${preview(before)} -> ${preview(after)}`;
 }
 
-function changeToJson({ key, before, after }: Change): object {
-	return { Key: key, From: before ?? null, To: after ?? null };
+function changeToJson({ key, before, after, isSecret }: Change): object {
+	if (!isSecret) return { Key: key, From: before ?? null, To: after ?? null };
+
+	const mask = (value: string | undefined) => (value === undefined ? null : maskedValue);
+	return { Key: key, From: mask(before), To: mask(after), Secret: true };
 }
 
-function withoutPrefix(entries: Entries, prefix: string): Entries {
-	return new Map([...entries].map(([key, value]) => [key.slice(prefix.length), value]));
+function withoutPrefix({ entries, secretKeys }: Side, prefix: string): Side {
+	return {
+		entries: new Map([...entries].map(([key, value]) => [key.slice(prefix.length), value])),
+		secretKeys: secretKeys.map((key) => key.slice(prefix.length)),
+	};
 }
 
 /**
@@ -123,7 +147,7 @@ interface FileOptions {
 }
 
 /** Reads the keys and values from a file that contains the output of a kv command or of the API. */
-async function readFileEntries(path: string, { other, stored, isBase64 }: FileOptions): Promise<Entries> {
+async function readFileEntries(path: string, { other, stored, isBase64 }: FileOptions): Promise<Side> {
 	const bytes = await readBytes(path, { maxBytes: exportBytesMax }).catch((error: unknown) => {
 		if (errorCode(error) === "FILE_TOO_LARGE") throw error;
 		throw new DiscoError("FILE_UNREADABLE", `cannot read file ${path}: ${describeFileError(error)}`);
@@ -138,9 +162,10 @@ async function readFileEntries(path: string, { other, stored, isBase64 }: FileOp
 		encoding,
 	});
 
-	return new Map(
+	const toName = (key: string) => cleanKey(Buffer.from(key, encoding).toString());
+	const values = new Map(
 		entries.map(({ key, value }) => {
-			const name = cleanKey(Buffer.from(key, encoding).toString());
+			const name = toName(key);
 			if (!isBase64) return [name, value.toString("base64")];
 
 			const decoded = fromBase64(value.toString("latin1"));
@@ -150,6 +175,7 @@ async function readFileEntries(path: string, { other, stored, isBase64 }: FileOp
 			return [name, decoded.toString("base64")];
 		}),
 	);
+	return { entries: values, secretKeys: entries.filter(({ secret }) => secret).map(({ key }) => toName(key)) };
 }
 
 /**

@@ -49,6 +49,7 @@ no other client changed it in the meantime.`,
 				const isWritten = await client.kv.put(key, editedValue, {
 					cas: current?.ModifyIndex ?? 0,
 					...(current === undefined ? {} : { flags: current.Flags }),
+					...(current?.Secret && { secret: true }),
 				});
 				if (!isWritten) throw new DiscoError("KV_CONFLICT", `another client changed ${key} in the meantime`);
 

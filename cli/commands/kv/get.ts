@@ -5,10 +5,11 @@ import { isCompatible, requireArguments, simpleCommand } from "../../command.ts"
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { keysBelow } from "../../input/hidden-entries.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { maskedValue } from "./secrets.ts";
 
 export const kvGet = simpleCommand({
 	usage: "[options] [KEY or PREFIX]",
-	about: "Print the value of a key, or with -recurse or -keys everything below a prefix.",
+	about: "Print the value of a key, or with -recurse or -keys everything below a prefix. -recurse masks secrets.",
 	examples: ["disco kv get app/version", "disco kv get -recurse app/", "disco kv get -keys app/"],
 	flags: {
 		base64: { kind: "bool", usage: "Print values in base64" },
@@ -48,14 +49,18 @@ export const kvGet = simpleCommand({
 			}
 
 			if (values.recurse === true) {
-				const listed = await client.kv.list(key, read);
+				const listed = await client.kv.list(key, { ...read, mask: true });
 				await reportMissingKeys(listed);
 
 				const entries = listed.value;
 				if (json) io.stdout(jsonText(entries));
 				else {
 					entries.forEach((pair, index) => {
-						printValue(io.stdout, formatListLabel(pair, index, isDetailed), printableValue(pair));
+						printValue(
+							io.stdout,
+							formatListLabel(pair, index, isDetailed),
+							pair.Secret ? maskedValue : printableValue(pair),
+						);
 					});
 				}
 				return 0;

@@ -8,6 +8,7 @@ import { type CommandIo, isCompatible, requireArguments, simpleCommand } from ".
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 import { messageWithAdvice } from "../../output/error-advice.ts";
+import { findPlainKeys, reportPlainValues } from "./secrets.ts";
 
 export const kvImport = simpleCommand({
 	usage: "[options] DATA",
@@ -27,25 +28,36 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 			usage: "Directory for the keys, with or without a trailing slash",
 			placeholder: "prefix",
 		},
+		secret: { kind: "bool", usage: "Store all values encrypted" },
 		...clientFlags,
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "the DATA");
 		const { format = "json", prefix = "" } = values;
+		const [data = ""] = rest;
+		const mark = values.secret === true ? ({ secret: true } as const) : {};
+		if (values.secret === true && format === "json" && data !== "-" && !data.startsWith("@"))
+			throw new DiscoError(
+				"ARGUMENT_INVALID",
+				"-secret reads only @FILE or standard input; for a .env file, add -format env",
+			);
 
-		const parsedEntries = await readEntries(rest[0] ?? "", format, io);
-		const entries = parsedEntries.map((entry) => ({ ...entry, key: cleanKey(`${prefix}/${entry.key}`) }));
+		const parsedEntries = await readEntries(data, format, io);
+		const entries = parsedEntries.map((entry) => ({ ...entry, ...mark, key: cleanKey(`${prefix}/${entry.key}`) }));
 		if (entries.length === 0 && !isCompatible(io)) io.stderr("Nothing was written: the data has no keys\n");
 
 		return withClient(values, io, async (client) => {
-			if (await importAtomically(client, entries)) {
-				io.stdout(writtenLines(entries));
-				return 0;
+			const secretKeys = entries.filter(({ secret }) => secret).map(({ key }) => key);
+			const plainKeys = await findPlainKeys(client, secretKeys);
+
+			if (await importAtomically(client, entries)) io.stdout(writtenLines(entries));
+			else {
+				await precheckRiskyEntries(client, entries);
+				await importInSteps(client, entries, io);
 			}
 
-			await precheckRiskyEntries(client, entries);
-			await importInSteps(client, entries, io);
+			reportPlainValues(plainKeys, io);
 			return 0;
 		});
 	},
@@ -79,8 +91,8 @@ async function importInSteps(client: Client, entries: readonly KvEntry[], io: Co
 			}
 
 			for (const entry of batch) {
-				const { key, value, flags } = entry;
-				await client.kv.put(key, value, { flags }).catch(fail(`key ${JSON.stringify(key)}`));
+				const { key, value, flags, secret } = entry;
+				await client.kv.put(key, value, { flags, ...(secret && { secret }) }).catch(fail(`key ${JSON.stringify(key)}`));
 				confirm([entry]);
 			}
 		}
@@ -134,12 +146,20 @@ async function importAtomically(client: Client, entries: readonly KvEntry[]): Pr
 	const sizeBytes = entries.reduce((sum, { value }) => sum + value.length, 0);
 	if (entries.length < 2 || entries.length > atomicEntriesMax || sizeBytes > atomicBytesMax) return false;
 
-	const pairs = entries.map(({ key, value, flags }) => ({ Key: key, Value: value.toString("base64"), Flags: flags }));
+	const pairs = entries.map(({ key, value, flags, secret }) => ({
+		Key: key,
+		Value: value.toString("base64"),
+		Flags: flags,
+		...(secret && { Secret: secret }),
+	}));
 	try {
 		// Check with a small dry run that the endpoint exists. Consul closes the connection while it receives a large body
 		// for an unknown path, so its 404 response to the real request would be lost.
-		const [first] = entries;
-		await client.kv.import([{ Key: first?.key ?? "", Value: "", Flags: 0 }], { overwrite: true, dry: true });
+		const sample = pairs.find(({ Secret }) => Secret) ?? pairs[0];
+		await client.kv.import([{ ...sample, Key: sample?.Key ?? "", Value: "", Flags: 0 }], {
+			overwrite: true,
+			dry: true,
+		});
 		await client.kv.import(pairs, { overwrite: true });
 		return true;
 	} catch (error) {
@@ -157,16 +177,17 @@ const atomicBytesMax = 2 * 1024 * 1024;
 const impossibleIndex = Number.MAX_SAFE_INTEGER;
 
 /**
- * Checks whether the agent accepts the entries that it is most likely to reject: the largest value, and a key with
- * control characters. This way, an import fails before the first key is written, not halfway through.
+ * Checks whether the agent accepts the entries that it is most likely to reject: the largest value, a key with
+ * control characters, and a secret. This way, an import fails before the first key is written, not halfway through.
  */
 async function precheckRiskyEntries(client: Client, entries: readonly KvEntry[]): Promise<void> {
 	if (entries.length < 2) return;
 
 	const largest = entries.reduce((found, each) => (each.value.length > found.value.length ? each : found));
 	const unprintable = entries.find(({ key }) => /\p{Cc}/u.test(key));
-	for (const { key, value } of new Set([largest, ...(unprintable === undefined ? [] : [unprintable])])) {
-		await client.kv.put(key, value, { cas: impossibleIndex }).catch((error: unknown) => {
+	const risky = [entries.find(({ secret }) => secret), largest, unprintable].filter((each) => each !== undefined);
+	for (const { key, value, secret } of new Set(risky)) {
+		await client.kv.put(key, value, { cas: impossibleIndex, ...(secret && { secret }) }).catch((error: unknown) => {
 			throw importError(`key ${JSON.stringify(key)}`, error, "nothing was written");
 		});
 	}

@@ -7,6 +7,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { previewValue } from "./preview.ts";
+import { maskedValue } from "./secrets.ts";
 
 /** Each key below a prefix needs a request. */
 const prefixKeysMax = 1_000;
@@ -108,8 +109,9 @@ function withNotes(
 	return rows.map((cells, index) => [...cells, index === 0 ? "Note" : revisions[index - 1]?.Note || "-"]);
 }
 
-function formatRow({ Index, Time, Author, Deleted, Value }: KvRevision): readonly string[] {
+function formatRow({ Index, Time, Author, Deleted, Value, Secret }: KvRevision): readonly string[] {
 	// A revision without a recorded time has the Unix epoch.
 	const time = Time.startsWith("1970-") ? "-" : Time;
-	return [String(Index), time, Author || "-", Deleted ? "(deleted)" : previewValue(Value)];
+	const value = Secret ? maskedValue : previewValue(Value);
+	return [String(Index), time, Author || "-", Deleted ? "(deleted)" : value];
 }

@@ -21,7 +21,7 @@ export const kvRollback = simpleCommand({
 		const [key = ""] = rest;
 
 		return withClient(values, io, async (client) => {
-			const current = (await client.kv.get(key)).value;
+			const current = (await client.kv.get(key, { mask: true })).value;
 			const currentIndex = current?.ModifyIndex ?? 0;
 			const revisions = await readKvRevisions(client, key);
 
@@ -43,7 +43,11 @@ export const kvRollback = simpleCommand({
 			// Restoring a deletion means deleting the key, unless it is already gone. Check-and-set detects concurrent
 			// writes.
 			let succeeded: boolean;
-			if (!previous.Deleted) {
+			if (!previous.Deleted && previous.Secret) {
+				// The history does not give out the values of a secret, so the server restores it.
+				await client.kv.rollback(key, previous.Index, { cas: currentIndex });
+				succeeded = true;
+			} else if (!previous.Deleted) {
 				const value = Buffer.from(previous.Value ?? "", "base64");
 				succeeded = await client.kv.put(key, value, { flags: previous.Flags, cas: currentIndex });
 			} else if (current === undefined) {

@@ -10,7 +10,12 @@ export type OmittedRecords = ReadonlyMap<string, number>;
  * Record types that exist only in disco and can be dropped without a warning, because no program depends on them: the
  * history of keys, and the CA for agent certificates.
  */
-const harmlessKinds: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revision", "authority"]);
+const harmlessKinds: ReadonlySet<string> = new Set([
+	"kv-history-rule",
+	"kv-revision",
+	"secret-kv-revision",
+	"authority",
+]);
 
 /**
  * Returns everything that prevents or endangers the migration from the old servers (`from`) to the new ones (`to`). The
@@ -186,8 +191,13 @@ export function* unreachableServerWarnings(
 }
 
 function* contentObstacles(from: Side, to: Side, omitted: OmittedRecords): Generator<Finding> {
+	if (omitted.has("secret-kv")) {
+		const text = `${productName(to)} has no secret keys, so ${omitted.get("secret-kv")} of the keys would be lost`;
+		yield critical("SECRETS_LEFT_OUT", text, "turn each into an ordinary key with disco kv put -plain, or delete it");
+	}
+
 	const lostRecords = [...omitted]
-		.filter(([kind]) => !harmlessKinds.has(kind))
+		.filter(([kind]) => !harmlessKinds.has(kind) && kind !== "secret-kv")
 		.map(([kind, count]) => `${kind}=${count}`);
 	if (lostRecords.length === 0) return;
 	const text = `${productName(to)} does not support these records from ${productName(from)}: ${lostRecords.join(", ")}`;

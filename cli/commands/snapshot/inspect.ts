@@ -59,7 +59,11 @@ export const snapshotInspect = simpleCommand({
 function* readRecords(state: Uint8Array, withKeys: boolean) {
 	if (isDiscoState(state)) {
 		for (const { name, sizeBytes, content } of stateRecords(state))
-			yield { name, sizeBytes, key: withKeys && name === "kv" ? readKvKey(content) : undefined };
+			yield {
+				name,
+				sizeBytes,
+				key: withKeys && (name === "kv" || name === "secret-kv") ? readKvKey(content) : undefined,
+			};
 		return;
 	}
 

@@ -30,6 +30,8 @@ export const recordNames: readonly string[] = [
 	"membership",
 	"join-token",
 	"admission",
+	"secret-kv",
+	"secret-kv-revision",
 ];
 
 /** One record of a state: its type name, its size including the type and length prefix, and its content. */
@@ -73,9 +75,16 @@ const secretFields: ReadonlySet<string> = new Set(["privateKey", "secretId"]);
 
 /**
  * Decodes a record's content. KV records are binary, and are returned with the API's field names. All other records
- * contain length-prefixed JSON, which is returned as stored, but with private keys and token secrets hidden.
+ * contain length-prefixed JSON, which is returned as stored, but with private keys and token secrets hidden. A
+ * secret key comes without its value.
  */
-export function decodeRecord({ name, content }: StateRecord): unknown {
+export function decodeRecord(record: StateRecord): unknown {
+	const { name, content } = record;
+	if (name.startsWith("secret-")) {
+		const fields = decodeRecord({ ...record, name: name.replace("secret-", "") }) as object;
+		return { ...fields, Value: null, Secret: true };
+	}
+
 	if (name !== "kv" && name !== "kv-revision") {
 		const { value: sizeBytes, end } = readVarint(content, 0);
 		const text = Buffer.from(content.subarray(end, end + sizeBytes)).toString("utf8");

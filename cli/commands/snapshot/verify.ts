@@ -1,9 +1,10 @@
 import { summarizeSnapshot } from "../../../agent/runtime/index.ts";
 import { describeDuration } from "../../../lib/duration.ts";
+import { DiscoError } from "../../../lib/errors.ts";
 import { formatColumns } from "../../../lib/terminal/columns.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { readBackup, readPreviousCluster } from "../cluster/previous-cluster.ts";
+import { describeLostSecrets, readBackup, readPreviousCluster } from "../cluster/previous-cluster.ts";
 import { formatRestoreWarnings } from "./left-out.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 
@@ -29,7 +30,9 @@ export const snapshotVerify = simpleCommand({
 		io.stderr(formatRestoreWarnings(state));
 		const content = await readBackup(file);
 		const summary = summarizeSnapshot(content);
-		if (values.identity !== undefined) await readPreviousCluster(values.identity, content);
+		const previous = values.identity === undefined ? undefined : await readPreviousCluster(values.identity, content);
+		const lostSecrets = previous && describeLostSecrets(content, previous);
+		if (lostSecrets !== undefined) throw new DiscoError("IDENTITY_INVALID", lostSecrets);
 
 		// The ID has the form TERM-INDEX-TIME, as in Consul, so it shows when the snapshot was saved.
 		const savedAtMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);

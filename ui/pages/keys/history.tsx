@@ -5,12 +5,12 @@ import { useRead } from "../../api/live.ts";
 import { denialFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { countChanges } from "../../components/changed-lines.ts";
-import { Diff } from "../../components/diff.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { Section } from "../../components/page.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { withActions } from "./actions.ts";
 import { displayText } from "./text.ts";
+import { showDifference } from "./value-diff.tsx";
 
 /**
  * Reads the revisions of a key, newest first, and rereads them when the key's index changes. `isCurrent` is false until
@@ -88,6 +88,8 @@ function summarizeRevision(revision: Revision, before: Revision | undefined, cur
 	if (revision.Deleted) return "Deleted";
 	if (before?.Deleted) return "Recreated";
 	if (before === undefined) return describeOldest(revision, current);
+	if (revision.Secret) return "New secret value";
+	if (before.Secret) return "No longer a secret";
 	const lines = countChanges(displayText(before.bytes), displayText(revision.bytes));
 	return lines === "" ? "Same value" : `Lines ${lines}`;
 }
@@ -136,10 +138,10 @@ function SelectedRevision({ revision, before, selected, current }: ShownRevision
 				Change at {revisionTime(revision)}
 				{revision.Author && ` by ${revision.Author}`}
 			</h2>
-			{before === undefined && revision.Index !== current?.createdAt && (
+			{before === undefined && !revision.Secret && revision.Index !== current?.createdAt && (
 				<p class="quiet">No earlier value is stored, so all lines appear as new.</p>
 			)}
-			<Diff before={displayText(before?.bytes ?? new Uint8Array())} after={displayText(revision.bytes)} />
+			{showDifference(before, revision)}
 			<p class="actions">
 				{!revision.Deleted && revision.Index !== current?.index && (
 					<Button

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { useRef } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readKey } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
 import { denialFor } from "../../api/permissions.ts";
@@ -48,6 +48,11 @@ export function KeyPage({ name }: { readonly name: string }) {
 	const lastValue = useRef<KeyValue | null>(null);
 	const current = live.value ?? null;
 	if (current !== null) lastValue.current = current;
+
+	// A secret is hidden again after each change, also after the user's own.
+	useEffect(() => {
+		if (current?.isSecret) isRevealed.value = false;
+	}, [current?.index, isEditing.value]);
 
 	const edit = async () => {
 		try {
@@ -102,7 +107,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 }
 
 function KeyFacts({
-	value: { bytes, flags, session },
+	value: { bytes, flags, session, isSecret },
 	latest,
 }: {
 	readonly value: KeyValue;
@@ -111,7 +116,8 @@ function KeyFacts({
 	return (
 		<Facts
 			facts={{
-				Size: pluralize(bytes.length, "byte"),
+				Size: !isSecret && pluralize(bytes.length, "byte"),
+				Secret: isSecret && "Stored encrypted",
 				Changed: latest && Date.parse(latest.Time) > 0 && <Time at={latest.Time} />,
 				By: latest?.Author,
 				Flags: flags !== "0" && flags,
@@ -137,10 +143,11 @@ interface CurrentValueProps {
 function CurrentValue({ value, isDeleted, isRevealed, toggle }: CurrentValueProps) {
 	if (value === null) return <p class="empty">This key does not exist. “Create” opens the editor.</p>;
 
+	const showLabel = value.isSecret ? "Reveal" : "Show value";
 	const button = (
 		<Button isSmall shortcut="v" onClick={toggle}>
 			<Icon name="eye" />
-			{isRevealed ? "Hide value" : "Show value"}
+			{isRevealed ? "Hide value" : showLabel}
 		</Button>
 	);
 

@@ -25,7 +25,10 @@ interface KeyTableProps {
 /** A table of selectable keys and folders. A value is read only when the user asks for it. */
 export function KeyTable({ entries, label, more }: KeyTableProps) {
 	const revealed = useSignal<ReadonlySet<string>>(new Set());
-	const keys = entries.map(({ Name: name }) => name).filter((name) => !isFolder(name));
+	// Secrets are revealed only one by one.
+	const keys = entries
+		.filter(({ Name: name, Secret: isSecret }) => !isFolder(name) && !isSecret)
+		.map(({ Name: name }) => name);
 	const toggleAll = () => {
 		revealed.value = new Set(revealed.value.size === 0 ? keys : []);
 	};
@@ -85,8 +88,10 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 					label: "Size",
 					width: 112,
 					class: "beside end",
-					cell: ({ Name: name, Count = 0, Size = 0 }) =>
-						isFolder(name) ? pluralize(Count, "key") : pluralize(Size, "byte"),
+					cell: ({ Name: name, Count = 0, Size = 0, Secret: isSecret }) => {
+						if (isFolder(name)) return pluralize(Count, "key");
+						return isSecret ? "Secret" : pluralize(Size, "byte");
+					},
 				},
 			]}
 		>

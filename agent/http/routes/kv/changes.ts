@@ -17,6 +17,14 @@ const namesBody = listOf(text);
 /** `/v1/disco/kv-...` changes several keys atomically: either all changes are applied at one index, or none is. */
 export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 	const commonParameters = ["dc", "dry", "preview", "author", "note"] as const;
+	const importRoute = (path: string, summary: string): Route => ({
+		path,
+		about: {
+			PUT: { summary, item: "prefix", query: ["overwrite", "key", ...commonParameters], bodyType: "application/json" },
+		},
+		methods: { PUT: changeOperation((request, context) => parseImport(request, context, valueBytesMax)) },
+	});
+
 	return [
 		{
 			path: "/v1/disco/kv-copy/",
@@ -29,18 +37,14 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 			},
 			methods: { PUT: changeOperation(parseCopy) },
 		},
-		{
-			path: "/v1/disco/kv-import/",
-			about: {
-				PUT: {
-					summary: "Import keys in the format of kv export or the KV API, adding a prefix to their names",
-					item: "prefix",
-					query: ["overwrite", "key", ...commonParameters],
-					bodyType: "application/json",
-				},
-			},
-			methods: { PUT: changeOperation((request, context) => parseImport(request, context, valueBytesMax)) },
-		},
+		importRoute(
+			"/v1/disco/kv-import/",
+			"Import keys in the format of kv export or the KV API, adding a prefix to their names",
+		),
+		importRoute(
+			"/v1/disco/kv-import-secrets/",
+			"Like kv-import, but unknown to older agents, which would ignore the mark of a secret",
+		),
 		{
 			path: "/v1/disco/kv-delete",
 			about: { PUT: { summary: "Delete keys, and prefixes with everything under them", query: commonParameters } },
@@ -55,6 +59,17 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 				},
 			},
 			methods: { PUT: changeOperation(parseUndo) },
+		},
+		{
+			path: "/v1/disco/kv-rollback/",
+			about: {
+				PUT: {
+					summary: "Restore the value that a key got at an index, also that of a secret",
+					item: "key",
+					query: ["index", "cas", "key", ...commonParameters],
+				},
+			},
+			methods: { PUT: changeOperation(parseRollback) },
 		},
 	];
 }
@@ -118,9 +133,18 @@ function parseDelete(request: ApiRequest): KvChange {
 	return { kind: "delete", names: decodeBody(jsonBody(request), namesBody) };
 }
 
-function parseUndo({ query }: ApiRequest): KvChange {
-	const text = query.first("index") ?? "";
+function parseUndo(request: ApiRequest): KvChange {
+	return { kind: "undo", index: parseIndex(request, "index") };
+}
+
+function parseRollback(request: ApiRequest, context: Context): KvChange {
+	const key = readKeyName(request, context);
+	return { kind: "rollback", key, index: parseIndex(request, "index"), expectedIndex: parseIndex(request, "cas") };
+}
+
+function parseIndex({ query }: ApiRequest, parameter: "index" | "cas"): number {
+	const text = query.first(parameter) ?? "";
 	if (!/^\d{1,15}$/.test(text))
-		throw badRequest(`Invalid value for index: ${JSON.stringify(text)}; expected the index of a change`);
-	return { kind: "undo", index: Number(text) };
+		throw badRequest(`Invalid value for ${parameter}: ${JSON.stringify(text)}; expected the index of a change`);
+	return Number(text);
 }

@@ -61,5 +61,6 @@ function revisionJson(revision: KvRevision): Encodable {
 		Time: new Date(revision.timeMs).toISOString(),
 		Author: revision.author,
 		Note: revision.note ?? "",
+		...(revision.secret && { Secret: true }),
 	};
 }

@@ -60,10 +60,10 @@ function entryJson(entry: KvPageEntry) {
 	// An entry with a count is a sub-prefix rather than a key.
 	if ("count" in entry) return { Name: entry.name, Count: entry.count };
 
-	const { name, sizeBytes, flags, session, modifyIndex, line } = entry;
+	const { name, sizeBytes, flags, session, modifyIndex, line, secret } = entry;
 	return {
 		Name: name,
-		Size: sizeBytes,
+		...(secret ? { Secret: secret } : { Size: sizeBytes }),
 		Flags: flags,
 		...(session === undefined ? {} : { Session: session }),
 		ModifyIndex: modifyIndex,

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encodeJson } from "../../../../lib/json/index.ts";
-import type { KvRecord, KvWrite } from "../../../endpoints/index.ts";
+import type { KvContent, KvReadOptions, KvRecord, KvWrite } from "../../../endpoints/index.ts";
 import { keyJson } from "../../../structs/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { keyWriteOptions, readKeyName } from "../../handler/key-name.ts";
@@ -23,7 +23,7 @@ export function kvRoutes(valueBytesMax: number): readonly Route[] {
 				GET: {
 					summary: "Read a key, or all keys with a prefix",
 					item: "key",
-					query: ["blocking", "key", "raw", "recurse", "keys", "separator"],
+					query: ["blocking", "key", "raw", "recurse", "keys", "separator", "mask"],
 				},
 				PUT: {
 					summary: "Write a key; returns false if the condition is not met",
@@ -41,9 +41,23 @@ export function kvRoutes(valueBytesMax: number): readonly Route[] {
 			isCacheable: true,
 			methods: {
 				GET: { permission: "guarded", calls: ["kv.get", "kv.list", "kv.keys"], handle: get },
-				PUT: { permission: "guarded", calls: ["kv.write"], handle: put },
+				PUT: { permission: "guarded", calls: ["kv.write"], handle: putUnmarked },
 				DELETE: { permission: "guarded", calls: ["kv.write"], handle: remove },
 			},
+		},
+		{
+			// The mark has its own path, because Consul and older agents would ignore a parameter, and store a plain value.
+			path: "/v1/disco/kv-secret/",
+			about: {
+				PUT: {
+					summary: "Write a key, and mark it as a secret; returns false if the condition is not met",
+					item: "key",
+					query: ["dc", "key", "plain", "flags", "cas", "acquire", "release", "author", "note"],
+					bodyType: "application/octet-stream",
+				},
+			},
+			bodyBytesMax: valueBytesMax,
+			methods: { PUT: { permission: "guarded", calls: ["kv.write"], handle: putMarked } },
 		},
 	];
 }
@@ -65,8 +79,14 @@ function get(request: ApiRequest, context: Context): Promise<Reply> {
 	return getOne(request, context);
 }
 
+/** `?mask` does not apply to `?raw`, whose response could not say that the value is left out. */
+function valueOptions(request: ApiRequest): KvReadOptions {
+	const options = readOptions(request);
+	return request.query.has("mask") && !request.query.has("raw") ? { ...options, masksSecrets: true } : options;
+}
+
 async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
-	const read = readOptions(request);
+	const read = valueOptions(request);
 	const key = readKeyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
 
@@ -89,7 +109,7 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 async function getList(request: ApiRequest, context: Context): Promise<Reply> {
-	const result = await context.endpoints.kv.list(readKeyName(request, context), readOptions(request));
+	const result = await context.endpoints.kv.list(readKeyName(request, context), valueOptions(request));
 	const headers = indexHeaders(result);
 
 	const { value } = result;
@@ -111,7 +131,19 @@ async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
 	return jsonList(value, encodeKey, { headers, getKey: (name) => name, shared: { source: value, view: "keys" } });
 }
 
-async function put(request: ApiRequest, context: Context): Promise<Reply> {
+function putUnmarked(request: ApiRequest, context: Context): Promise<Reply> {
+	if (request.query.has("secret") && !context.config.compat)
+		throw badRequest("to mark a key as a secret, write it to /v1/disco/kv-secret/KEY; nothing was written");
+	return put(request, context, undefined);
+}
+
+function putMarked(request: ApiRequest, context: Context): Promise<Reply> {
+	const plain = request.query.first("plain");
+	if (plain !== undefined && plain !== "" && plain !== "true") throw badRequest("plain takes no value");
+	return put(request, context, plain === undefined);
+}
+
+async function put(request: ApiRequest, context: Context, secret: boolean | undefined): Promise<Reply> {
 	const { query } = request;
 	// Read parameters have no effect on a write, but Consul rejects invalid ones, so parse them just for validation.
 	readOptions(request);
@@ -122,15 +154,14 @@ async function put(request: ApiRequest, context: Context): Promise<Reply> {
 	const flags = query.has("flags") ? parseUint64(query.first("flags") ?? "", "flags") : 0n;
 
 	const written = await context.endpoints.kv.write(
-		parsePutOperation(request, key, flags),
+		parsePutOperation(request, { key, value: request.body, flags, ...(secret !== undefined && { secret }) }),
 		keyWriteOptions(request, context),
 	);
 	return json(written);
 }
 
-function parsePutOperation(request: ApiRequest, key: string, flags: bigint): KvWrite {
-	const { query, body } = request;
-	const content = { key, value: body, flags };
+function parsePutOperation(request: ApiRequest, content: KvContent): KvWrite {
+	const { query } = request;
 	if (query.has("cas"))
 		return { operation: "cas", ...content, index: Number(parseUint64(query.first("cas") ?? "", "cas")) };
 	if (query.has("acquire")) return { operation: "lock", ...content, session: requiredSession(request, "acquire") };

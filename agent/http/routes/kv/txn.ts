@@ -75,8 +75,8 @@ function keyForResponse({ record, withValue }: TxnResult & { readonly kind: "kv"
 	if (withValue) return record;
 
 	// List the fields explicitly, because spreading a frozen record is slow.
-	const { key, flags, lockIndex, session, createIndex, modifyIndex } = record;
-	const withoutValue = { key, value: null, flags, lockIndex, createIndex, modifyIndex };
+	const { key, flags, lockIndex, session, createIndex, modifyIndex, secret } = record;
+	const withoutValue = { key, value: null, flags, lockIndex, createIndex, modifyIndex, ...(secret && { secret }) };
 	return session === undefined ? withoutValue : { ...withoutValue, session };
 }
 

@@ -110,10 +110,20 @@ function entryFromWire(entry: WireKvPageEntry): KvPageEntry {
 		modifyIndex: entry.ModifyIndex,
 		...(session === "" ? {} : { session }),
 		...(entry.HasLine ? { line: entry.Line } : {}),
+		...(entry.Secret ? { secret: true } : {}),
 	};
 }
 
-const emptyEntry = { Count: 0, Size: 0, Flags: 0n, Session: "", ModifyIndex: 0, HasLine: false, Line: "" };
+const emptyEntry = {
+	Count: 0,
+	Size: 0,
+	Flags: 0n,
+	Session: "",
+	ModifyIndex: 0,
+	HasLine: false,
+	Line: "",
+	Secret: false,
+};
 
 function entryToWire(entry: KvPageEntry): WireKvPageEntry {
 	if ("count" in entry) return { ...emptyEntry, Name: entry.name, IsFolder: true, Count: entry.count };
@@ -129,6 +139,7 @@ function entryToWire(entry: KvPageEntry): WireKvPageEntry {
 		ModifyIndex: modifyIndex,
 		HasLine: line !== undefined,
 		Line: line ?? "",
+		Secret: entry.secret === true,
 	};
 }
 
@@ -139,13 +150,22 @@ function changeToWire(change: KvChange): Partial<WireKvChange> {
 			return { Kind: kind, From: from, To: to, IsPrefix: isPrefix, IsMove: isMove, Overwrites: overwrites };
 		}
 		case "import": {
-			const Entries = change.entries.map(({ key, value, flags }) => ({ Key: key, Value: value, Flags: flags }));
-			return { Kind: change.kind, Entries, Overwrites: change.overwrites };
+			const Entries = change.entries.map(({ key, value, flags, secret = false }) => ({
+				Key: key,
+				Value: value,
+				Flags: flags,
+				Secret: secret,
+			}));
+			// An older server would ignore the marks, but it rejects an unknown kind.
+			const Kind = Entries.some(({ Secret }) => Secret) ? "import-secrets" : "import";
+			return { Kind, Entries, Overwrites: change.overwrites };
 		}
 		case "delete":
 			return { Kind: change.kind, Names: change.names };
 		case "undo":
 			return { Kind: change.kind, Index: change.index };
+		case "rollback":
+			return { Kind: change.kind, From: change.key, Index: change.index, ExpectedIndex: change.expectedIndex };
 	}
 }
 
@@ -156,13 +176,15 @@ function changeFromWire(wire: WireKvChange): KvChange {
 		case "copy":
 			return { kind, from, to, isPrefix, isMove, overwrites };
 		case "import":
+		case "import-secrets":
 			// The values are views into the connection's buffer, so copy them before the state store keeps them.
 			return {
-				kind,
-				entries: (wire.Entries ?? []).map(({ Key: key, Value, Flags: flags }) => ({
+				kind: "import",
+				entries: (wire.Entries ?? []).map(({ Key: key, Value, Flags: flags, Secret: secret }) => ({
 					key,
 					flags,
 					value: (Value ?? new Uint8Array()).slice(),
+					...(secret && { secret }),
 				})),
 				overwrites,
 			};
@@ -170,6 +192,8 @@ function changeFromWire(wire: WireKvChange): KvChange {
 			return { kind, names: wire.Names ?? [] };
 		case "undo":
 			return { kind, index: wire.Index };
+		case "rollback":
+			return { kind, key: from, index: wire.Index, expectedIndex: wire.ExpectedIndex };
 		default:
 			throw new DiscoError(
 				"KV_CHANGE_INVALID",

@@ -6,6 +6,7 @@ import { type KvEntry, keyMsgpack, toKvRecord } from "../../../structs/index.ts"
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { bindHandler } from "../../wire/rpc.ts";
+import { isUnknownMethod } from "../../wire/unknown-method.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { discoKvClient, discoKvServed, explainUnknownMethod, originFields, originOptions } from "./kv-disco.ts";
 
@@ -21,17 +22,15 @@ export function kvClient(caller: Caller): KvEndpoints {
 	return {
 		async write(write, options) {
 			const { operation: Op } = write;
-			const reply = await sendWrite(
-				caller,
-				methods.kvApply,
-				{ Op, DirEnt: writeToWire(write), ...originFields(options) },
-				options,
-			);
+			const fields = { Op, DirEnt: writeToWire(write), ...originFields(options) };
+			const reply = await ("value" in write && write.secret !== undefined
+				? sendWrite(caller, methods.kvApplyMark, fields, options).catch(explainMissingSecrets)
+				: sendWrite(caller, methods.kvApply, fields, options));
 			return conditionalOperations.has(Op) ? reply : true;
 		},
 		get: (key, options) =>
 			sendRead(caller, methods.kvGet, {
-				fields: { Key: key },
+				fields: { Key: key, MaskSecrets: options.masksSecrets === true },
 				options,
 				extract: ({ Entries }) => {
 					const [entry] = Entries ?? [];
@@ -41,7 +40,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 		list: (prefix, options) =>
 			sendRead(caller, methods.kvList, {
 				cacheKey: "",
-				fields: { Key: prefix },
+				fields: { Key: prefix, MaskSecrets: options.masksSecrets === true },
 				options,
 				extractInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [toKvRecord(entry)]),
 			}),
@@ -59,7 +58,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 				fields: { Key: key },
 				options,
 				extract: ({ Revisions }) =>
-					(Revisions ?? []).map(({ Key, Index, Value, Flags, TimeMs, Author, Note }) => ({
+					(Revisions ?? []).map(({ Key, Index, Value, Flags, TimeMs, Author, Note, Secret }) => ({
 						key: Key,
 						index: Index,
 						...(Value === null ? {} : { value: Value }),
@@ -67,6 +66,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 						timeMs: TimeMs,
 						author: Author,
 						...(Note === "" ? {} : { note: Note }),
+						...(Secret ? { secret: Secret } : {}),
 					})),
 			}),
 		historyKeys: (prefix, options) =>
@@ -75,6 +75,8 @@ export function kvClient(caller: Caller): KvEndpoints {
 				options,
 				extract: ({ Keys }) => Keys ?? [],
 			}).catch(explainUnknownMethod),
+		unreadable: (options) =>
+			sendRead(caller, methods.kvUnreadable, { fields: {}, options, extract: ({ Keys }) => Keys ?? [] }),
 		async keepHistory(rules, options) {
 			const Rules = rules.map(({ prefix, revisionsMax }) => ({ Prefix: prefix, RevisionsMax: revisionsMax }));
 			await sendWrite(caller, methods.keepKvHistory, { Rules }, options);
@@ -82,25 +84,34 @@ export function kvClient(caller: Caller): KvEndpoints {
 	};
 }
 
+function explainMissingSecrets(error: unknown): never {
+	if (!isUnknownMethod(error)) throw error;
+	const text = "the servers run Consul or an older disco, which have no secret keys";
+	throw new DiscoError("KV_SECRET_REFUSED", text, { cause: error });
+}
+
 /** Returns the RPC methods that receive the calls of `kvClient` on a server. */
 export function kvServed({ kv }: Endpoints): ServedMethod[] {
-	return [
-		bindHandler(methods.kvApply, async (argument) => {
+	const servedWrite = (method: typeof methods.kvApply) =>
+		bindHandler(method, async (argument) => {
 			const { Op, DirEnt } = argument;
-			const written = await kv.write(writeFromWire(Op, DirEnt), {
-				...toWriteOptions(argument),
-				...originOptions(argument),
-			});
+			const mark = method === methods.kvApplyMark ? { secret: DirEnt.secret === true } : undefined;
+			const options = { ...toWriteOptions(argument), ...originOptions(argument) };
+			const written = await kv.write({ ...writeFromWire(Op, DirEnt), ...mark }, options);
 			return conditionalOperations.has(Op) && written;
-		}),
+		});
+
+	return [
+		servedWrite(methods.kvApply),
+		servedWrite(methods.kvApplyMark),
 		servedRead(
 			methods.kvGet,
-			({ Key }, options) => kv.get(Key, options),
+			({ Key, MaskSecrets }, options) => kv.get(Key, MaskSecrets ? { ...options, masksSecrets: true } : options),
 			(record) => ({ Entries: record === undefined ? null : [record] }),
 		),
 		servedRead(
 			methods.kvList,
-			({ Key }, options) => kv.list(Key, options),
+			({ Key, MaskSecrets }, options) => kv.list(Key, MaskSecrets ? { ...options, masksSecrets: true } : options),
 			(records) => ({ Entries: records.length === 0 ? null : records }),
 		),
 		servedRead(
@@ -110,6 +121,18 @@ export function kvServed({ kv }: Endpoints): ServedMethod[] {
 		),
 		...discoKvServed(kv),
 		...historyServed(kv),
+		...unreadableServed(kv),
+	];
+}
+
+function unreadableServed({ unreadable }: KvEndpoints): ServedMethod[] {
+	if (unreadable === undefined) return [];
+	return [
+		servedRead(
+			methods.kvUnreadable,
+			(_, options) => unreadable(options),
+			(keys) => ({ Keys: keys }),
+		),
 	];
 }
 
@@ -120,7 +143,7 @@ function historyServed({ history, historyKeys, keepHistory }: KvEndpoints): Serv
 			methods.kvHistory,
 			({ Key }, options) => history(Key, options),
 			(revisions) => ({
-				Revisions: revisions.map(({ key, index, value, flags, timeMs, author, note = "" }) => ({
+				Revisions: revisions.map(({ key, index, value, flags, timeMs, author, note = "", secret = false }) => ({
 					Key: key,
 					Index: index,
 					Value: value ?? null,
@@ -128,6 +151,7 @@ function historyServed({ history, historyKeys, keepHistory }: KvEndpoints): Serv
 					TimeMs: timeMs,
 					Author: author,
 					Note: note,
+					Secret: secret,
 				})),
 			}),
 		),
@@ -153,6 +177,7 @@ function writeToWire(write: KvWrite): KvEntry {
 		...keyMsgpack.zero,
 		key: write.operation === "delete-tree" ? write.prefix : write.key,
 		...("value" in write ? { value: write.value, flags: write.flags } : {}),
+		...("value" in write && write.secret ? { secret: true } : {}),
 		...("index" in write ? { modifyIndex: write.index } : {}),
 		...("session" in write ? { session: write.session } : {}),
 	};

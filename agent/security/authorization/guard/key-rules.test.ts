@@ -12,7 +12,6 @@ test.each([
 	["write", { operation: "delete-tree", prefix: "a" }, "tree:a"],
 	["get", "a", "key:read:a"],
 	["history", "a", "key:read:a"],
-	["list", "a", "key:list:a"],
 	["historyKeys", "a", "key:list:a"],
 	["keepHistory", [], "operator:write"],
 ] as const)("%s of %j needs %s", (method, argument, grants) => {
@@ -24,12 +23,26 @@ const readable = names.slice(0, 3);
 const reader = (deps = {}) => requesterWith(readable.map((key) => `key:read:${key}`).join(" "), deps);
 const records = (keys: readonly string[]) => keys.map((key) => ({ key }));
 
-test.each([
-	["list", records],
-	["historyKeys", (keys: readonly string[]) => keys],
-] as const)("%s hides unreadable keys", async (method, toItems) => {
-	const shown = await runStep(kvRules[method], "redact", reader(), { value: toItems(names) });
-	expect(shown).toEqual({ value: toItems(readable), filteredByAcls: true });
+const listKeys = (by: Requester, keys: readonly string[], prefix: string) =>
+	runStep(kvRules.list, "wrap", by, async () => ({ value: records(keys) }), prefix, {});
+
+test("list of a needs key:list:a", async () => {
+	expect(await listKeys(requesterWith("key:list:a", withListPolicy), [], "a")).toEqual({ value: [] });
+	await expect(listKeys(reader(withListPolicy), [], "a")).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+});
+
+test("list hides unreadable keys, and tells the method which they are", async () => {
+	expect(await listKeys(reader(), names, "a/")).toEqual({ value: records(readable), filteredByAcls: true });
+
+	const listAllowed = async (_: string, options: { mayRead(key: string): boolean }) => ({
+		value: records(names.filter((key) => options.mayRead(key))),
+	});
+	expect(await runStep(kvRules.list, "wrap", reader(), listAllowed, "a/", {})).toEqual({ value: records(readable) });
+});
+
+test.each(["historyKeys", "unreadable"] as const)("%s hides unreadable keys", async (method) => {
+	const shown = await runStep(kvRules[method], "redact", reader(), { value: names });
+	expect(shown).toEqual({ value: readable, filteredByAcls: true });
 });
 
 test.each([
@@ -46,7 +59,7 @@ test.each([
 	const found = observe({ accessorId: "a", permissions: compilePermissions([parsePolicy(rules, "")], "allow") });
 	const requester = new Requester(found, how === "with a token", { compat: how === "with -compat" } as never);
 
-	const shown = await runStep(kvRules.list, "redact", requester, { value: records(keys) }, prefix);
+	const shown = await listKeys(requester, keys, prefix);
 	const visible = keys.filter((key) => how === "in a dry run" || readable.includes(key));
 	expect(shown).toEqual({ value: records(visible), filteredByAcls: mark });
 });

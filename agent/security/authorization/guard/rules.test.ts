@@ -12,6 +12,7 @@ import {
 } from "../../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../../endpoints/endpoints.ts";
 import { dryRun } from "../../../endpoints/guarded-endpoints.ts";
+import { encodeCommand } from "../../../fsm/index.ts";
 import {
 	type Authorizer,
 	allowAll,
@@ -45,7 +46,7 @@ const admitted = {
 
 /** Starts a server whose state has records of every kind. */
 async function start() {
-	const { endpoints: own, clock, store } = await startServer();
+	const { endpoints: own, clock, store, log } = await startServer();
 	for (const name of ["web", "db", "api"]) {
 		const checks = [checkContent(name, { serviceId: name, serviceName: name })];
 		await own.catalog.register(registration("n1", { service: serviceContent(name), checks }), write);
@@ -55,6 +56,8 @@ async function start() {
 	for (const key of ["a/1", "a/b/2", "b"]) {
 		await own.kv.write({ operation: "set", key, value: bytes("1"), flags: 0n }, write);
 	}
+	const unreadable = { operation: "set", key: "z", value: bytes("1"), flags: 0n, secret: true } as const;
+	await log.propose(encodeCommand({ kind: "kv", write: unreadable }));
 
 	const request = { name: "", node: "n1", behavior: "", lockDelayMs: 0, ttl: "", nodeChecks: [], serviceChecks: [] };
 	const session = await own.session.create(request, write);

@@ -29,7 +29,7 @@ export const txnRules: FamilyRules<"txn"> = {
 				if (error !== undefined) denied.set(position, error);
 			}
 
-			const result = await run(operations, { ...options, denied });
+			const result = await run(operations, { ...options, denied, mayRead: (key) => requester.may(keyRead, key) });
 			const results = result.results.filter((each) => mayRead(requester, each));
 			if (results.length === result.results.length) return result;
 

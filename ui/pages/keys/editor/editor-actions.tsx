@@ -11,6 +11,7 @@ import {
 	type Revision,
 	readHistory,
 	readKey,
+	rollBackKey,
 	sameBytes,
 	saveKey,
 	undoChange,
@@ -18,13 +19,12 @@ import {
 } from "../../../api/keys.ts";
 import { describeError, StatusError } from "../../../api/request.ts";
 import { confirmAction } from "../../../components/action.tsx";
-import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
 import { UsedBy } from "../../../components/used-by.tsx";
 import { navigate } from "../../../router.ts";
 import { linkToKey } from "../link.ts";
-import { displayText } from "../text.ts";
 import { refreshTree } from "../tree.tsx";
+import { showDifference } from "../value-diff.tsx";
 import { Author } from "./author.tsx";
 import { listedNamesMax, previewChange } from "./previewed-change.tsx";
 
@@ -71,6 +71,13 @@ async function undo(index: number): Promise<void> {
 /** Writes a value. Throws if the key has changed to another value since the page read it. */
 async function writeIfUnchanged(value: NewValue, note: string): Promise<void> {
 	if (!(await saveKey(value, note))) throw conflictError();
+}
+
+/** Writes the value of a revision. Throws if the key has changed since `index`. */
+async function restoreIfUnchanged(revision: Revision, index: number, note: string): Promise<void> {
+	const { Key: key, bytes, flags } = revision;
+	if (revision.Secret) await rollBackKey(revision, index, note);
+	else await writeIfUnchanged({ key, bytes, flags, index }, note);
 }
 
 function conflictError(): Error {
@@ -162,14 +169,14 @@ export function confirmRestore(revision: Revision, current: KeyValue | null, onR
 		title: `Restore an earlier value of ${key}`,
 		effect: (
 			<>
-				<Diff before={displayText(current?.bytes ?? new Uint8Array())} after={displayText(bytes)} />
+				{showDifference(current, revision)}
 				<Author />
 			</>
 		),
 		verb: "Restore",
 		field: noteField,
 		run: async (note) => {
-			await writeIfUnchanged(value, note);
+			await restoreIfUnchanged(revision, value.index, note);
 			onRestored();
 			await reportWrite(`${key} was restored.`, value);
 		},
@@ -177,7 +184,8 @@ export function confirmRestore(revision: Revision, current: KeyValue | null, onR
 }
 
 /** Reverts the last change to a key. Other keys that were written in the same change are not affected. */
-export async function confirmUndo({ key, index, createdAt, bytes }: KeyValue): Promise<void> {
+export async function confirmUndo(current: KeyValue): Promise<void> {
+	const { key, index, createdAt } = current;
 	const [last, previous] = await readHistory(key, AbortSignal.timeout(timeoutMs));
 	// The history may have been trimmed. A single revision is enough only if it is the one that created the key.
 	if (last === undefined || (previous === undefined && createdAt !== last.Index))
@@ -187,14 +195,10 @@ export async function confirmUndo({ key, index, createdAt, bytes }: KeyValue): P
 	const note = "Undo of the last change";
 	confirmAction({
 		title: `Undo the last change to ${key}`,
-		effect: wasMissing ? (
-			<p>Deletes the key, because it did not exist before.</p>
-		) : (
-			<Diff before={displayText(bytes)} after={displayText(previous.bytes)} />
-		),
+		effect: wasMissing ? <p>Deletes the key, because it did not exist before.</p> : showDifference(current, previous),
 		verb: "Undo",
 		run: async () => {
-			if (!wasMissing) await writeIfUnchanged({ key, bytes: previous.bytes, flags: previous.flags, index }, note);
+			if (!wasMissing) await restoreIfUnchanged(previous, index, note);
 			else if (!(await deleteKey({ key, index }, note))) throw conflictError();
 			refreshTree();
 			notify(`The last change to ${key} was undone.`);
@@ -221,7 +225,7 @@ export async function promptForFile(key: string, current: KeyValue | null): Prom
 				<p>
 					Writes {file.size.toLocaleString()} bytes to {key}.
 				</p>
-				<Diff before={displayText(current?.bytes ?? new Uint8Array())} after={displayText(value.bytes)} />
+				{showDifference(current, value)}
 				<Author />
 			</>
 		),
@@ -292,9 +296,10 @@ export function downloadValue({ key, bytes }: KeyValue): void {
 export async function downloadKeys(names: readonly string[]): Promise<void> {
 	const [first = ""] = names;
 	const name = names.length === 1 ? first : parentFolder(first);
-	const { text, isComplete } = await exportKeys(names);
+	const { text, isComplete, secretCount } = await exportKeys(names);
 	download(`${name.replace(/\/$/, "").replaceAll("/", "-") || "keys"}.json`, text);
 	if (!isComplete) notify("The file is incomplete, because this token cannot read some of the keys.");
+	if (secretCount > 0) notify("The file leaves out the secrets. “disco kv export -secrets=include” exports them.");
 }
 
 function download(name: string, content: BlobPart): void {

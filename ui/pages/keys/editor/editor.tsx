@@ -30,6 +30,8 @@ interface Draft {
 	readonly text: string;
 	/** The flags to save. They are stored separately from `base`, so that they survive if someone deletes the key. */
 	readonly flags: string;
+	/** Set if the key is a secret, or if the user has chosen whether it is one. */
+	readonly isSecret?: boolean;
 }
 
 /**
@@ -47,7 +49,12 @@ addEventListener("beforeunload", (event) => {
 export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 	const url = linkToKey(name);
 	const draft = useSignal<Draft>(
-		drafts.get(url) ?? { base: current, text: decodeValue(current), flags: current?.flags ?? "0" },
+		drafts.get(url) ?? {
+			base: current,
+			text: decodeValue(current),
+			flags: current?.flags ?? "0",
+			...(current?.isSecret && { isSecret: true }),
+		},
 	);
 	const language = useSignal<Language>(detectLanguage(name, draft.peek().text));
 	const container = useRef<HTMLDivElement>(null);
@@ -161,6 +168,14 @@ export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 						))}
 					</select>
 				</label>
+				<label class="choice">
+					<input
+						type="checkbox"
+						checked={draft.value.isSecret ?? current?.isSecret ?? false}
+						onChange={({ currentTarget }) => updateDraft({ isSecret: currentTarget.checked })}
+					/>
+					Secret
+				</label>
 				{language.value === "json" && (
 					<button type="button" onClick={format}>
 						Format
@@ -268,8 +283,9 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 
 	const { errors, failure } = checkResult;
 	const save = async (note: string) => {
-		const { base, flags } = latest();
-		const value = { key: name, bytes: new TextEncoder().encode(text), flags, index: base?.index ?? 0 };
+		const { base, flags, isSecret } = latest();
+		const mark = isSecret === undefined ? {} : { isSecret };
+		const value = { key: name, bytes: new TextEncoder().encode(text), flags, index: base?.index ?? 0, ...mark };
 		if (await saveKey(value, note)) {
 			saved();
 			await reportWrite(`${name} was saved.`, value);
@@ -294,7 +310,8 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 					</div>
 				)}
 				{failure !== "" && <p class="notice">The text was not checked: {failure}</p>}
-				<Diff before={decodeValue(latest().base)} after={text} />
+				<MarkNotice draft={latest()} />
+				{!latest().isSecret && !latest().base?.isSecret && <Diff before={decodeValue(latest().base)} after={text} />}
 				<Author />
 			</>
 		),
@@ -302,6 +319,21 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 		field: { label: "Note" },
 		run: save,
 	});
+}
+
+/** Says what saving does to a key that is a secret, or was one. */
+function MarkNotice({ draft: { base, isSecret } }: { readonly draft: Draft }) {
+	if (isSecret === false && base?.isSecret)
+		return <p class="notice">The key will no longer be a secret, and its value will be stored in plain text.</p>;
+	if (!isSecret && !base?.isSecret) return null;
+
+	const wasPlain = base !== null && !base.isSecret;
+	return (
+		<p>
+			The value will be stored encrypted.
+			{wasPlain && " Its plain values are removed from the history, but older backups still have them."}
+		</p>
+	);
 }
 
 /** Asks the agent to check the syntax of a text. If the check itself fails, `failure` is the reason. */

@@ -71,6 +71,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			],
 			history: ["a/1", read],
 			historyKeys: ["a/", read],
+			unreadable: [read],
 			keepHistory: [[{ prefix: "a/", revisionsMax: 3 }], write],
 		},
 		status: { leader: needsNoPermission, peers: needsNoPermission },
