@@ -27,7 +27,7 @@ const refusal = (reason: string) => ({ code: 1, output: expect.stringContaining(
 
 /**
  * Defines tests that use every command with secret keys in a real cluster, one after the other, and then search all
- * files and all output for the values. With `rotatesKeys`, they take half a minute more.
+ * files and all output for the values. With `rotatesKeys`, they take several seconds more.
  */
 export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean }): void {
 	const hosts = { s1: newHost(), c1: newHost(), s2: newHost(), s3: newHost() };
@@ -189,7 +189,9 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 		expect(await readValue("shop/PASSWORD", "s1")).toBe(`${first}\n`);
 		await disco("kv put -secret shop/PASSWORD", second, "s1");
 		copyFileSync(identity, join(dir, "identity.json"));
-		await disco("snapshot verify -identity=~/identity.json ~/before.snap");
+		// The built program runs this command, because loading the agent's sources would take seconds.
+		const verify = ["snapshot", "verify", `-identity=${join(dir, "identity.json")}`, join(dir, "before.snap")];
+		expect(await tool("disco", ...verify)).toMatchObject({ exitCode: 0 });
 
 		await stopMachines("s1", "c1");
 		rmSync(join(dir, ".config"), { recursive: true });
