@@ -48,8 +48,10 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 	});
 
 	/** Runs an agent with these problems until a condition is met. */
-	async function run(topic: string, Problems: readonly Problem[], isDone: () => boolean): Promise<void> {
-		const notify = parseReceivers(`ntfy+http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${topic}`);
+	async function run(topic: string, Problems: readonly Problem[], isDone: () => boolean, prefix = "") {
+		const notify = parseReceivers(
+			`${prefix}ntfy+http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${topic}`,
+		);
 		const clock = new FakeClock();
 		const closers: AgentContext["opened"] = [];
 		const context = {
@@ -77,4 +79,11 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 
 	await run("back", [], () => accepted().at(-1)?.includes("Ended") === true);
 	expect(accepted()).toEqual(["200 Failure: shop is down\n  Next: disco status", "200 Ended: shop was down"]);
+
+	// A warning that no receiver wants is settled without a message.
+	const slow: Problem = { ...down, Code: "service-degraded", Severity: "warning", Text: "shop is degraded" };
+	received.length = 0;
+	await run("pager", [slow], () => /^.{4}\..{4}\./.test(tags.at(-1) ?? ""), "failures+");
+	await run("pager", [slow, down], () => received.length > 0, "failures+");
+	expect(received).toEqual(["200 Failure: shop is down\n  Next: disco status"]);
 }, 60_000);

@@ -14,6 +14,7 @@ import { hostPort } from "../../lib/net/ip-address.ts";
 import type { NotifyResult } from "../../protocol/api/index.ts";
 import { isSettled } from "../../status/conclusions.ts";
 import { FailedDeployments } from "../../status/notifications/deployments.ts";
+import type { Change } from "../../status/notifications/message.ts";
 import { createOutbox } from "../../status/notifications/outbox.ts";
 import { findPeers, formatNotifyTag, notifyTag, shortHash } from "../../status/notifications/peers.ts";
 import { openReportedFile } from "../../status/notifications/reported-file.ts";
@@ -47,8 +48,10 @@ export async function startNotifying(
 	setMaxListeners(0, signal);
 	const sendOptions = { variables: process.env, signal };
 
-	const outboxes = receivers.map((receiver) =>
-		createOutbox({
+	const outboxes = receivers.map((receiver) => ({
+		select: (changes: readonly Change[]) =>
+			changes.filter(({ Severity }) => Severity === "failure" || !receiver.wantsOnlyFailures),
+		post: createOutbox({
 			name: receiver.name,
 			async send(content) {
 				const failure = await sendMessage(receiver, { Node: node, ...content }, sendOptions);
@@ -60,12 +63,18 @@ export async function startNotifying(
 			logger,
 			signal,
 		}),
-	);
+	}));
+
+	/** Returns whether any receiver wants one of the changes. */
+	function postToAll(changes: readonly Change[]): boolean {
+		for (const { select, post } of outboxes) post(select(changes));
+		return outboxes.some(({ select }) => select(changes).length > 0);
+	}
 
 	// Agents with the same receivers have the same group ID.
 	const group = shortHash(
 		receivers
-			.map(({ url }) => url)
+			.map(({ url, wantsOnlyFailures }) => (wantsOnlyFailures ? `failures+${url}` : url))
 			.sort()
 			.join(),
 	);
@@ -120,15 +129,14 @@ export async function startNotifying(
 		const peers = findPeers(members, node, group, leader?.name);
 
 		const changes = tracker.update(status, peers, clock.monotonicMs(), clock.nowMs());
-		for (const post of outboxes) post(changes);
-		hasUnsent ||= changes.length > 0;
+		if (postToAll(changes)) hasUnsent = true;
 		if (hasUnsent) announce();
 		else save();
 		await saved;
 
 		// Only the first-ranked agent reports failed deployments, but all agents read them, to know which ones are new.
 		const failedDeployments = await deployments.readNew(status, signal);
-		if (peers.rank === 0) for (const post of outboxes) post(failedDeployments);
+		if (peers.rank === 0) postToAll(failedDeployments);
 
 		return !isSettled(status) || tracker.hasProblems || dependsOnOthers(config, members);
 	}

@@ -3,6 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { outputWidth } from "../../lib/terminal/wrap.ts";
 import type { ClusterStatus } from "../../protocol/api/index.ts";
 import { fetchStatus } from "../../status/client/fetch-status.ts";
+import { isReady } from "../../status/readiness.ts";
 import { listFindings } from "../../status/text/finding.ts";
 import { findingsToJson } from "../../status/text/report.ts";
 import { formatClusterStatus } from "../../status/text/text.ts";
@@ -14,6 +15,7 @@ import { catchStopSignals } from "../signals.ts";
 const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;
 const statusNames = { ok: "healthy", unknown: "warning", warning: "warning", failure: "critical" } as const;
 const intervalMsDefault = 2_000;
+const waitMsMax = 300_000;
 const clearScreen = "\u001b[H\u001b[J";
 
 export const status = simpleCommand({
@@ -26,7 +28,8 @@ critical or the agent cannot be queried.`,
 	examples: ["disco status", "disco status -watch", "disco status -format=json | jq .FailureTolerance"],
 	flags: {
 		watch: { kind: "bool", usage: "Repeat until Ctrl-C" },
-		interval: { kind: "duration", usage: "Interval between checks with -watch (default: 2s)" },
+		wait: { kind: "bool", usage: "Wait up to 5m until only lasting warnings remain, and then exit with 0" },
+		interval: { kind: "duration", usage: "Interval between checks (default: 2s)" },
 		...formatFlags,
 		...clientFlags,
 	},
@@ -35,8 +38,15 @@ critical or the agent cannot be queried.`,
 		const json = wantsJson(values.format);
 		const intervalMs = values.interval ?? intervalMsDefault;
 		if (intervalMs <= 0) throw new DiscoError("FLAG_VALUE_INVALID", "option -interval must be greater than 0");
+		if (values.wait && values.watch) throw new DiscoError("FLAG_VALUE_INVALID", "use either -wait or -watch");
 
 		return withClient(values, io, async (client) => {
+			if (values.wait) {
+				const last = await waitUntilReady(() => fetchStatus(client), intervalMs, io);
+				io.stdout(formatStatus(last, { json, io }));
+				return isReady(last) ? exitCodes.ok : exitCodes[last.Status];
+			}
+
 			if (values.watch !== true) {
 				const current = await fetchStatus(client);
 				io.stdout(formatStatus(current, { json, io }));
@@ -62,6 +72,20 @@ critical or the agent cannot be queried.`,
 		});
 	},
 });
+
+/** Returns the first status that is ready, or the last one within the time limit. It prints what it waits for. */
+async function waitUntilReady(read: () => Promise<ClusterStatus>, intervalMs: number, io: CommandIo) {
+	const endMs = performance.now() + waitMsMax;
+	for (let printed = ""; ; ) {
+		const current = await read();
+		const leftMs = endMs - performance.now();
+		if (isReady(current) || leftMs <= 0) return current;
+
+		if (current.Headline !== printed) io.stderr(`Waiting: ${current.Headline}\n`);
+		printed = current.Headline;
+		await pause(Math.min(intervalMs, leftMs));
+	}
+}
 
 function formatStatus(report: ClusterStatus, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
 	if (!json) return formatClusterStatus(report, { width: outputWidth(io), nowMs: Date.now() });

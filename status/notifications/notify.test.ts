@@ -12,6 +12,7 @@ it.each([
 	["https://discord.com/api/webhooks/1/x\nhttps://notdiscord.com/x", ["discord", "json"]],
 	["ntfy+http://a.test/t?tags=a,b,Slack:https://a.test/x,json+https://ntfy.sh/x", ["ntfy", "slack", "json"]],
 	["https://a.test/x,https://a.test/x", ["json"]],
+	["failures+https://ntfy.sh/a,failures+slack+https://a.test/x", ["ntfy", "slack"]],
 ])("recognises the receivers in %j", (text, kinds) => {
 	expect(parseReceivers(text).map(({ kind }) => kind)).toEqual(kinds);
 });

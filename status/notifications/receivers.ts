@@ -9,6 +9,8 @@ export interface Receiver {
 	/** The URL is a secret, so logs and errors must use `name` instead. */
 	readonly url: string;
 	readonly name: string;
+	/** Set by the prefix `failures+`, which leaves out warnings. */
+	readonly wantsOnlyFailures?: true;
 }
 
 /**
@@ -33,10 +35,10 @@ export function parseReceivers(text = ""): readonly Receiver[] {
 
 /**
  * Parses one URL. A prefix such as `ntfy+` selects the kind of receiver; without one, the kind is derived from the
- * host.
+ * host. `failures+` may precede it.
  */
 function parseReceiver(text: string, label: string): Receiver {
-	const [, prefix, rest = ""] = /^(?:(\w+)[+:])?(https?:\/\/.+)$/i.exec(text) ?? [];
+	const [, onlyFailures, prefix, rest = ""] = /^(failures\+)?(?:(\w+)[+:])?(https?:\/\/.+)$/i.exec(text) ?? [];
 	if (!URL.canParse(rest))
 		throw invalid(
 			`${label} is not valid; expected a URL such as https://ntfy.sh/TOPIC or ntfy+https://example.com/TOPIC`,
@@ -44,7 +46,10 @@ function parseReceiver(text: string, label: string): Receiver {
 
 	const url = new URL(rest);
 	const kind = prefix === undefined ? detectKind(url) : kinds.find((each) => each === prefix.toLowerCase());
-	if (kind === undefined) throw invalid(`${label} has an unknown prefix; use ntfy+, slack+, discord+ or json+`);
+	if (kind === undefined)
+		throw invalid(
+			`${label} has an unknown prefix; use ntfy+, slack+, discord+ or json+, with or without failures+ before it`,
+		);
 
 	if (kind === "ntfy") {
 		url.pathname = url.pathname.replace(/\/$/, "");
@@ -52,7 +57,7 @@ function parseReceiver(text: string, label: string): Receiver {
 			throw invalid(`${label} must end with an ntfy topic of up to 64 letters, digits, - and _`);
 	}
 
-	return { kind, url: url.href, name: `${label} (${kind})` };
+	return { kind, url: url.href, name: `${label} (${kind})`, ...(onlyFailures && { wantsOnlyFailures: true }) };
 }
 
 function detectKind({ hostname, pathname }: URL): Receiver["kind"] {

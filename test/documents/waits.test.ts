@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { program, startAgent, type TestAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { eventually, outcome, succeed } from "../support/programs.ts";
+import { background, eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 
 // Runs every loop in the manual that waits for `disco status`, in a cluster whose warnings do not go away.
 
@@ -42,7 +42,7 @@ afterAll(async () => {
 });
 
 it("finds the loops of the guides", () => {
-	const expected = ["docs/start/toolkit.md", "docs/start/three-machines.md", "docs/topics/machines.md"];
+	const expected = ["docs/start/toolkit.md", "docs/start/three-machines.md"];
 	expect(loops.map(({ page }) => page)).toEqual(expect.arrayContaining(expected));
 });
 
@@ -58,12 +58,15 @@ it.each(loops)("$page waits if the command fails: $line", async ({ line }) => {
 	expect((await runWithoutWaiting(`export CONSUL_HTTP_TOKEN_FILE=${dir}/none; ${line}`)).exitCode).toBe(99);
 });
 
-it("the wait for a machine continues while its services are in maintenance", async () => {
-	const line = loops.find(({ page }) => page === "docs/topics/machines.md")?.line;
-	const { exitCode, stdout } = await runWithoutWaiting(
-		`disco maint -enable; trap "disco maint -disable" EXIT; ${line}`,
-	);
-	expect([exitCode, stdout]).toEqual([99, expect.stringMatching(/^WARNING.*^Codes:.*MAINTENANCE/ms)]);
+it("disco status -wait continues while the machine is in maintenance, and ends despite a lasting warning", async () => {
+	await runWithoutWaiting("disco maint -enable");
+	const waiting = background(process.execPath, [program, "status", "-wait", `-http-addr=${server?.httpAddress}`]);
+	onTestFinished(() => waiting.stop());
+	await whileRunning([waiting], "the wait", () => waiting.output().includes("Waiting: "));
+
+	await runWithoutWaiting("disco maint -disable");
+	await eventually("the status", () => /^Codes: +DISK_LOW$/m.test(waiting.output()));
+	expect((await runWithoutWaiting("disco status -wait")).exitCode).toBe(0);
 });
 
 it("no page asks its readers to wait for a status without warnings", () => {

@@ -114,6 +114,12 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 		// Needed for `{{ node }}` without a name, which reads the agent's own node.
 		ruleForAll("agent", "read"),
 	]),
+	fixedTemplate("disco/viewer", "Read the status, services, routes and logs, but no keys", [
+		ruleForAll("service", "read"),
+		ruleForAll("node", "read"),
+		ruleForAll("agent", "read"),
+		{ resource: "operator", match: "whole", name: "", level: "read" },
+	]),
 ];
 
 /** Returns a template that takes no name. */
