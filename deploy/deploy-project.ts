@@ -8,6 +8,7 @@ import { isReplacement } from "./plan/plan.ts";
 import { onAllHosts, type Session } from "./session.ts";
 import { markGoingBack } from "./steps/copies.ts";
 import { fetchImages } from "./steps/images.ts";
+import { requireKnownFiles } from "./steps/known-files.ts";
 import { type ReleaseChanges, Releases } from "./steps/releases.ts";
 import { rejectMovedData } from "./steps/safety-checks.ts";
 import type { Plan } from "./steps/sequence.ts";
@@ -32,8 +33,12 @@ export async function deployProject(session: Session): Promise<Report> {
 	const planned = markGoingBack(await planWithoutWithdrawn(releases, session), releases.list);
 	const plan = { ...planned, unreleased: await releases.findUnreleased() };
 	rejectMovedData(plan, releases.list[0], session);
+	await requireKnownFiles(releases.files, plan.targets);
 	const { report, isCommitted } = await executePlan("deploy", plan, session);
-	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
+	if (isCommitted) {
+		await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
+		await warnIfNotRecorded(releases.recordFiles(plan.targets), session);
+	}
 
 	// A run without work stores no result, so it must clear the position that a failed rollback has left. An unfinished
 	// rollback of another service still needs it.

@@ -154,7 +154,7 @@ export function findProgress(
 const stateTexts = {
 	rendered: "its disco-template is behind",
 	waiting: "its disco-template is waiting for data",
-	failed: "its disco-template has failed",
+	failed: "its disco-template has failed; disco status says why",
 	stale: "its disco-template is gone, or cannot reach the agent",
 };
 

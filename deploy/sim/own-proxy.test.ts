@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { pinOutcomes } from "./outcomes.ts";
 import type { OwnProxyModel } from "./own-proxy.ts";
-import { good, runningWorld } from "./running-world.ts";
+import { good, plainShape, runningWorld } from "./running-world.ts";
 import { killedAfter } from "./scenario.ts";
 import type { Shape } from "./shapes.ts";
-import type { World } from "./world.ts";
+import { World } from "./world.ts";
 
 // The application has no route. Its visitors come through the user's own proxy, whose file disco-template writes.
 
@@ -109,10 +109,30 @@ test("the template reads the service, but prints none of its instances", async (
 });
 
 test.for([1, 2])("no template uses %i replicas", async (replicas) => {
-	const { world } = await visitedWorld({ replicas }, { state: "absent" });
+	const world = new World({ ...plainShape, hasOwnProxy: true, restarts: true, replicas });
+	(world.cluster.ownProxy as OwnProxyModel).state = "absent";
+	await world.deploy(good(1));
 	const report = await world.deploy(good(2));
 	expect(report?.Services[0]?.Action).toBe(replicas === 1 ? "stop-first" : "start-first");
 	expect(report?.Text).toContain("not checked");
+});
+
+test.for([1, 2])("the tool of %i replicas was stopped after the last release", async (replicas) => {
+	const { world, proxy } = await visitedWorld({ replicas });
+	await world.deploy(good(2));
+	proxy.state = "absent";
+
+	expect((await world.deploy(good(3)))?.Outcome).toBe("refused");
+	expect((await world.deploy(good(2), { isRollback: true }))?.Outcome).toBe("refused");
+	proxy.state = "runs";
+	await world.deploy(good(3));
+	await expectNoHarm(world, 3);
+});
+
+test("the tool was stopped after the first release", async () => {
+	const { world } = await visitedWorld({}, { state: "absent" });
+	expect((await world.deploy(good(2)))?.Outcome).toBe("refused");
+	await expectNoHarm(world, 1);
 });
 
 test("a worker that no file uses stops first", async () => {

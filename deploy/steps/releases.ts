@@ -22,6 +22,8 @@ import { parseWithdrawals, type Withdrawals, withoutEnded } from "../plan/withdr
 import type { Session } from "../session.ts";
 import { pruneCopies } from "./copies.ts";
 import type { Journal } from "./journal.ts";
+import { type KnownFiles, parseKnownFiles, updateKnownFiles } from "./known-files.ts";
+import type { Target } from "./target.ts";
 
 /** The changes that a deployment has made. Services are identified as `SERVICE@NODE`. */
 export interface ReleaseChanges {
@@ -37,6 +39,7 @@ export class Releases {
 	/** The releases, newest first. */
 	list: readonly Release[];
 	withdrawals: Withdrawals;
+	files: KnownFiles;
 	readonly #project: Project;
 	readonly #hosts: readonly [Host, ...Host[]];
 	readonly #journal: Journal;
@@ -44,6 +47,7 @@ export class Releases {
 	private constructor(text: string, project: Project, hosts: readonly [Host, ...Host[]], journal: Journal) {
 		this.list = parseReleases(text);
 		this.withdrawals = parseWithdrawals(text);
+		this.files = parseKnownFiles(text);
 		this.#project = project;
 		this.#hosts = hosts;
 		this.#journal = journal;
@@ -150,12 +154,18 @@ export class Releases {
 		}
 	}
 
-	async write(list: readonly Release[], withdrawals = this.withdrawals): Promise<void> {
-		const text = formatReleases(list, withdrawals);
-		if (text !== formatReleases(this.list, this.withdrawals))
+	/** Records which files use the containers that a command has started. */
+	async recordFiles(targets: readonly Target[]): Promise<void> {
+		await this.write(this.list, this.withdrawals, await updateKnownFiles(this.files, targets));
+	}
+
+	async write(list: readonly Release[], withdrawals = this.withdrawals, files = this.files): Promise<void> {
+		const text = formatReleases(list, withdrawals, files);
+		if (text !== formatReleases(this.list, this.withdrawals, this.files))
 			await this.#hosts[0].agent.writeReleases(this.#project.name, text);
 		this.list = list;
 		this.withdrawals = withdrawals;
+		this.files = files;
 	}
 
 	/** Removes our tags from the images that neither a container nor a recorded release uses. */
@@ -210,7 +220,7 @@ export class Releases {
 
 		const names = left.map(({ name, node }) => atNode(name, node)).join(", ");
 		const reason = userOptions.hasListedHosts
-			? "has left x-disco.hosts; remove it with: docker -H HOST compose rm -fs SERVICE"
+			? `has left x-disco.hosts. Once you no longer need it or its data, run this on that machine: docker compose -p ${this.#project.name} rm -fs ${[...new Set(left.map(({ name }) => name))].join(" ")}`
 			: "is not listed with -H";
 		output.warn(`not changing ${names}, which ran in the last release, but ${reason}`);
 	}

@@ -13,9 +13,6 @@ export function describeUnchecked(changed: readonly Target[], hasRoutes: boolean
 	};
 
 	const isProbed = (target: Target) => (findEarlierProbe(target)?.State ?? "fails") !== "fails";
-	const hasFile = ({ service }: Target) =>
-		targets.some((other) => other.service.name === service.name && listFileNames(other.called).length > 0);
-	const lacksFile = (target: Target) => isCalledDirectly(target) && isReplacement(target.action) && !hasFile(target);
 
 	return [
 		...say(isProbed, (names) => `Of ${names}, the front page was checked, but not the requests of visitors.`),
@@ -23,6 +20,17 @@ export function describeUnchecked(changed: readonly Target[], hasRoutes: boolean
 			(target) => !isProbed(target),
 			(names) => `It was not checked whether ${names} can serve requests.`,
 		),
-		...say(lacksFile, (names) => `No template uses ${names}, so it was not checked whether a proxy has followed.`),
+		...say(
+			(target) => lacksFile(target, targets),
+			(names) => `No template uses ${names}, so it was not checked whether a proxy has followed.`,
+		),
 	];
+}
+
+/** Returns whether a replaced service has callers in the catalog, but no file uses it on any of the hosts. */
+export function lacksFile(target: Target, all: readonly Target[]): boolean {
+	const hasFile = all.some(
+		({ service, called }) => service.name === target.service.name && listFileNames(called).length > 0,
+	);
+	return isCalledDirectly(target) && isReplacement(target.action) && !hasFile;
 }

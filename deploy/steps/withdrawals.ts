@@ -22,7 +22,16 @@ export async function planWithoutWithdrawn(releases: Releases, session: Session)
 		const kept: Service[] = [];
 		for (const service of projectOnHost(project, original).services) {
 			const withdrawal = withdrawals[atNode(service.name, original.node)];
-			if (!withdrawal?.Ids.includes((await original.engine.image(service.image))?.Id ?? "")) continue;
+			if (withdrawal === undefined) continue;
+
+			const id = (await original.engine.image(service.image))?.Id ?? withdrawal.Kept.Id;
+			if (!withdrawal.Ids.includes(id)) {
+				if (id !== withdrawal.Kept.Id)
+					session.output.line(
+						`This ends the rollback of ${service.name}, because ${service.image} has other content now.`,
+					);
+				continue;
+			}
 
 			const image = await findImageName(original.engine, project.name, withdrawal.Kept);
 			if (image === undefined)
