@@ -3,7 +3,7 @@ import { type Clock, createQuiescence, type Random } from "../../lib/env/index.t
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import { createHiddenEntriesWarner } from "../../protocol/tools/hidden-entries.ts";
-import { mayUnitRestart } from "../../protocol/tools/own-unit.ts";
+import { isExpectedBack } from "../../protocol/tools/own-unit.ts";
 import { identifyConfiguration } from "../../protocol/tools/refusals.ts";
 import type { Config } from "../config/config.ts";
 import { announcedState, describeSource } from "../report/announcement.ts";
@@ -79,7 +79,7 @@ export function openSession(options: {
 	const tool = {
 		name: "disco-env",
 		saysGoodbye: true,
-		isRestarting: mayUnitRestart,
+		isRestarting: () => isExpectedBack(/* leavesProgram */ config.command === undefined),
 		version: async () => (await import("../../lib/version.ts")).version,
 		configuration: identifyConfiguration(config.origin?.paths ?? []),
 		state() {

@@ -34,15 +34,23 @@ export function isSystemdUnit(): boolean {
 }
 
 /**
- * Returns true if systemd is stopping this process in order to start it again, or does not say. The process may also
- * be the child of the unit's start script.
+ * Returns true if this process, which has got a stop signal, is meant to run again, or if systemd does not say. That is
+ * so during a restart of its unit. With `leavesProgram`, it is also so while the unit is enabled, because that program
+ * keeps running with old data. The process may also be the child of the unit's start script.
  */
-export async function mayUnitRestart({ env, readCgroup, systemctl }: UnitSystem = realSystem): Promise<boolean> {
+export async function isExpectedBack(
+	leavesProgram: boolean,
+	{ env, readCgroup, systemctl }: UnitSystem = realSystem,
+): Promise<boolean> {
 	const unit = env["INVOCATION_ID"] === undefined ? undefined : findUnit(readCgroup());
 	if (unit === undefined) return false;
 
 	// Only a user's own systemd sets this variable.
 	const scope = env["MANAGERPID"] === undefined ? "--system" : "--user";
-	const jobs = await systemctl([scope, "--no-legend", "--no-pager", "list-jobs", "--", unit]);
-	return jobs === undefined || /\s(try-)?restart\s/.test(jobs);
+	const ask = (...words: readonly string[]) => systemctl([scope, "--no-legend", "--no-pager", ...words, "--", unit]);
+	// The unit of cron or of a terminal is enabled too, but the tool is not its main process.
+	const asksState = leavesProgram && env["SYSTEMD_EXEC_PID"] === String(process.pid);
+
+	const [jobs, state] = await Promise.all([ask("list-jobs"), asksState ? ask("show", "-p", "UnitFileState") : ""]);
+	return jobs === undefined || state === undefined || /\s(try-)?restart\s/.test(jobs) || state.includes("=enabled");
 }
