@@ -86,6 +86,10 @@ export function refuseHiddenReads(client: Client, checkOptions: ReadCheckOptions
 	};
 }
 
-function instancesReadId(kind: string, name: string, options: { tags?: readonly string[]; passing?: boolean }): string {
-	return JSON.stringify([kind, name, options.tags, options.passing]);
+function instancesReadId(
+	kind: string,
+	name: string,
+	options: { tags?: readonly string[]; passing?: boolean; filter?: string | undefined },
+): string {
+	return JSON.stringify([kind, name, options.tags, options.passing, options.filter]);
 }

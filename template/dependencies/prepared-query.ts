@@ -1,5 +1,5 @@
 import { type Client, isHttpStatus } from "../../client/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, errorCode } from "../../lib/errors.ts";
 import type { PreparedQueryAnswer, ServiceEntry } from "../../protocol/api/index.ts";
 import type { Dependency, Selection } from "./dependency.ts";
 import { pollingFetch } from "./poll.ts";
@@ -30,14 +30,20 @@ export function preparedQueryDependency(name: string): Dependency {
 		const service = watched?.service ?? (await execute(client, name, signal))?.Service;
 		if (service === undefined) return {};
 
-		const local = await client.health.service(service, { index: watched?.index ?? 0, waitMs, signal });
+		// A query can carry a token that reads more than the tool's. It is then only repeated.
+		const local = await client.health
+			.service(service, { index: watched?.index ?? 0, waitMs, signal })
+			.catch((error: unknown) => {
+				if (errorCode(error) !== "READ_DENIED") throw error;
+				return undefined;
+			});
 		const answer = await execute(client, name, signal);
-		watched = answer?.Service === service ? { service, index: local.index } : undefined;
+		watched = local !== undefined && answer?.Service === service ? { service, index: local.index } : undefined;
 		if (answer === undefined) return {};
 
 		const value = toInstanceRecords(answer.Nodes, { statuses: ["any"] });
 		// If the query has just been changed to another service, the next read describes that one.
-		return { value, ...(watched && { selection: describeAnswer(name, answer, local.value) }) };
+		return { value, ...(watched && local && { selection: describeAnswer(name, answer, local.value) }) };
 	}
 
 	return {

@@ -1,7 +1,10 @@
 import { expect, it } from "vitest";
 import { HttpStatusError } from "../../client/index.ts";
+import { FakeClock } from "../../lib/env/testing/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
 import { readWithFilter } from "../../protocol/catalog/instance-filter.ts";
 import { listedServiceDependency, serviceDependency } from "./index.ts";
+import { preparedQueryDependency } from "./prepared-query.ts";
 
 const listed = [
 	{ Name: "api", Tags: ["web,secure"] },
@@ -21,6 +24,7 @@ it.each(["web where", "web where ", ",a.web", "web where a\nand b"])("refuses %j
 it.each([
 	["web,secure.api", { Kind: "service", Name: "api", Tag: "web,secure" }],
 	["a,b.api", { Kind: "service", Name: "api", Tag: "a", OtherTags: ["b"] }],
+	["a, b.api", { Kind: "service", Name: "api", Tag: "a", OtherTags: ["b"] }],
 	["here where there", { Kind: "service", Name: "here where there" }],
 	["shop.api where Service.ID == v1.api", { Kind: "service", Name: "shop.api", Selector: expect.any(String) }],
 ])("finds %s among the listed services", (text, use) => {
@@ -40,4 +44,18 @@ it.each([
 		return response;
 	};
 	expect(await readWithFilter("a", read).catch(({ code }) => code)).toBe(expected);
+});
+
+it.each([
+	["a filter", serviceDependency("web where Service.Port == 80")],
+	["a prepared query", preparedQueryDependency("web")],
+])("%s has its instances although the token may not see the others", async (_, dependency) => {
+	const entries = [{ Node: { Node: "n1" }, Service: { ID: "web", Service: "web", Port: 80 }, Checks: [] }];
+	const service = async (_name: string, { filter = "not" }) =>
+		filter.startsWith("not") ? Promise.reject(new DiscoError("READ_DENIED", "")) : { value: entries, index: 1 };
+	const execute = async () => ({ value: { Service: "web", Nodes: entries } });
+	const context = { client: { health: { service }, preparedQuery: { execute } }, clock: new FakeClock() };
+
+	const options = { index: 0, waitMs: 60_000, signal: new AbortController().signal };
+	expect((await dependency.fetch(context as never, options as never)).value).toMatchObject([{ Port: 80 }]);
 });

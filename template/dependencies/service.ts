@@ -121,7 +121,8 @@ function findListed(text: string, servicesIn: ServiceLists): ServiceQuery | unde
 			// A tag that the service has is taken as it is, even if it contains a comma.
 			const isOneTag = tag !== undefined && service.Tags?.includes(tag) === true;
 			if (!isOneTag && splitFilter(tag ?? "").filter !== undefined) return undefined;
-			return { tags: isOneTag ? [tag] : tag?.split(","), name, datacenter, near, statuses: parseFilter(filter, text) };
+			const tags = isOneTag ? [tag] : tag?.split(/\s*,\s*/);
+			return { tags, name, datacenter, near, statuses: parseFilter(filter, text) };
 		}
 		const dot = tagAndName.indexOf(".", start);
 		if (dot < 0) return undefined;
@@ -179,7 +180,11 @@ async function fetchInstances(
 	if (expression === undefined || datacenter !== undefined) return fetched;
 
 	// Only the agent can evaluate the filter, so it is also asked which instances do not match.
-	const rejected = await read({ index: 0, filter: `not (${expression})`, passing: false });
+	const rejected = await read({ index: 0, filter: `not (${expression})`, passing: false }).catch((error: unknown) => {
+		// The token sees none of them, so they are not reported.
+		if (errorCode(error) !== "READ_DENIED") throw error;
+		return { value: [] };
+	});
 	const filter = expression.length > quotedFilterLengthMax ? "of the file" : expression;
 	const use = { ...toUse(query), Selector: selectorFor(expression) };
 	return { ...fetched, selection: toSelection(use, rejected.value ?? [], `it does not match the filter ${filter}`) };

@@ -1,8 +1,6 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { quoteShort, stripByteOrderMark } from "../../lib/text/index.ts";
-import { joinFilter, splitFilter } from "../../protocol/catalog/instance-filter.ts";
 import {
-	checkFilterText,
 	connectDependency,
 	type Dependency,
 	datacentersDependency,
@@ -27,6 +25,7 @@ import {
 } from "../dependencies/index.ts";
 import { resolveInsideSandbox } from "../dependencies/sandbox.ts";
 import { goFunc, goPointer } from "../gotmpl/index.ts";
+import { withCheckedFilter } from "./checked-filter.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { catalogNodeType, recordTypes } from "./record-types.ts";
 
@@ -125,19 +124,6 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 		context.compat ? dependencyFor.service(text) : resolveServiceDependency(text, context);
 	const noRecords: readonly unknown[] = [];
 
-	/** Joins a service and its statuses. A filter moves to the end, unless it is a part of a name from `services`. */
-	const joinArguments = ([first = "", ...statuses]: readonly string[]) => {
-		const { selector, filter } = splitFilter(first);
-		if (filter === undefined) return [first, ...statuses].join("|");
-
-		const listed = context.dataInUse(dependencyFor.services("")) as readonly { readonly Name: string }[] | undefined;
-		if (listed?.some(({ Name }) => Name === first)) return [first, ...statuses].join("|");
-
-		const text = joinFilter([selector, ...statuses].join("|"), filter);
-		checkFilterText(text);
-		return text;
-	};
-
 	/**
 	 * Returns whether a service can be looked up. If it cannot, this logs a warning, so that the service can be skipped
 	 * and the others are still rendered.
@@ -178,11 +164,11 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 			if (parts.length === 0 && !context.compat)
 				throw new Error("it needs the name of a service; to list all services, use services");
 
-			const text = joinArguments(parts);
+			const text = withCheckedFilter(context, ...parts);
 			return isReadable(text) ? readData(text, serviceByText, noRecords) : noRecords;
 		}),
 		connect: goFuncWithRecords("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) =>
-			readData(joinArguments(parts), dependencyFor.connect, noRecords),
+			readData(withCheckedFilter(context, ...parts), dependencyFor.connect, noRecords),
 		),
 		instances: goFuncWithRecords(
 			"func(string, ...string) ([]*dependency.HealthService, error)",

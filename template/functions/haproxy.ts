@@ -1,5 +1,5 @@
-import { checkFilterText } from "../dependencies/index.ts";
 import { type GoValue, goFunc } from "../gotmpl/index.ts";
+import { withCheckedFilter } from "./checked-filter.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { isOptional } from "./optional-service.ts";
 import { fieldValue, stringValue } from "./values.ts";
@@ -15,19 +15,18 @@ export function haproxyFunctions(context: FunctionContext): FunctionFamily {
 			"func(any, ...string) (string, error)",
 			(backendOrRoute: GoValue, ...words: readonly string[]) => {
 				const mayBeEmpty = isOptional("haproxyServers", words);
-				const backend = stringValue(backendOrRoute);
-				if (backend === undefined) {
+				const text = stringValue(backendOrRoute);
+				if (text === undefined) {
 					const lines = stringValue(fieldValue(backendOrRoute, "HaproxyServers"));
 					if (lines === undefined) throw new Error("haproxyServers: the argument must be a backend name or a route");
 					return lines;
 				}
 
 				if (haproxyServers === undefined) {
-					throw new Error(`haproxyServers: cannot follow the backend "${backend}" in this kind of template`);
+					throw new Error(`haproxyServers: cannot follow the backend "${text}" in this kind of template`);
 				}
 
-				// A name from the catalog that cannot be requested has no servers, but an author must learn of the mistake.
-				if (backend.includes("where") && context.isTemplateLiteral(backend)) checkFilterText(backend);
+				const backend = withCheckedFilter(context, text);
 				const dependency = haproxyServers(backend, template?.destination ?? "");
 				const lines = data(dependency) as string | undefined;
 				const problem = lines === undefined || mayBeEmpty ? undefined : dependency.explainNoServer?.();

@@ -192,16 +192,18 @@ function executeAction(state: State, dot: GoValue, node: Action): void {
 	if (state.isStrict) {
 		const { dotStaticType } = state;
 		const hasNoData = dotStaticType === noDataType || dotStaticType === noArgumentType;
-		if (value === undefined && hasNoData && readsOnlyDot(node.pipe)) failWithoutData(state, dotStaticType);
+		const printsNothing = hasNoData && (value === undefined || (typeof value === "string" && value.includes("<nil>")));
+		if (printsNothing && readsData(node.pipe)) failWithoutData(state, dotStaticType);
 		if (typeOf(value)?.methods.has("String") !== true) checkPrintable(state, type);
 	}
 	write(state, printed === undefined ? "<no value>" : plainText(printed));
 }
 
-/** Returns whether a pipeline is just the dot, or a field of it. */
-function readsOnlyDot({ commands }: Pipe): boolean {
-	const kind = commands[0]?.words[0]?.kind;
-	return commands.length === 1 && (kind === "field" || kind === "dot");
+/** Returns whether a pipeline has the dot, `$` or one of their fields among its words. */
+function readsData({ commands }: Pipe): boolean {
+	const isData = (word: Operand) =>
+		word.kind === "field" || word.kind === "dot" || (word.kind === "variable" && word.name === "$");
+	return commands.some(({ words }) => words.some(isData));
 }
 
 /**
@@ -247,7 +249,9 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 	if (budget.depthLeft === 0) fail(state, `exceeded maximum template depth (${budget.limits.depth})`);
 
 	const value = node.pipe === undefined ? undefined : evaluatePipe(state, dot, node.pipe);
-	const passesNoData = node.pipe === undefined || (value === undefined && state.dotStaticType === noDataType);
+	const passesNoData =
+		node.pipe === undefined ||
+		(value === undefined && (state.dotStaticType === noDataType || state.dotStaticType === noArgumentType));
 	budget.depthLeft--;
 	frames.push({
 		list,

@@ -72,6 +72,8 @@ describe("a Go template", () => {
 		["{{ ‸. }}", "there is no data here"],
 		["{{ range ‸.Services }}{{ end }}", "there is no data here"],
 		['{{ define "a" }}{{ ‸.Name }}{{ end }}{{ template "a" }}', "pass the record in the call"],
+		['{{ define "a" }}{{ ‸printf "%s:%d" .Address .Port }}{{ end }}{{ template "a" }}', "pass the record in the call"],
+		['{{ define "a" }}{{ ‸$.Name }}{{ end }}{{ template "a" }}', "pass the record in the call"],
 		["{{ range services }}{{ ‸.Port }}{{ end }}", "pass the name to service"],
 		['{{ range ‸services "web" }}{{ end }}', "for the instances of one, use service"],
 		["{{ range ‸service }}{{ end }}", "to list all services, use services"],

@@ -79,6 +79,14 @@ describe.each(agentKinds)("with %s", (kind, start) => {
 		expect(stderr).toContain(`1 | ${call}`);
 	});
 
+	test("a filter over two lines fails, instead of emptying the backend", async () => {
+		const { exitCode, stderr } = await run(
+			"-once",
+			...toArguments({ "t.hbs": "{{haproxyServers 'web where a\nand b'}}" }),
+		);
+		expect([exitCode, stderr]).toEqual([14, expect.stringContaining("must be on one line")]);
+	});
+
 	test("the files follow the catalog, and say why they leave an instance out", async () => {
 		const both = ports(`service \`web ${filter}\``) + ports('service "web where Service.Port == 3" "any"');
 		const backend = `backend web\n{{ haproxyServers \`web ${filter}\` }}`;
