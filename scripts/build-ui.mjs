@@ -1,7 +1,7 @@
 // Builds the web UI from ui into dist/ui/. Asset names contain a content hash, and each asset gets a gzip and a
 // Brotli copy.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, resolve } from "node:path";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
@@ -36,6 +36,16 @@ const withoutParsers = {
 	},
 };
 
+/** Replaces CodeMirror's table of combining characters with the browser's own. */
+const withBrowserGraphemes = {
+	name: "with-browser-graphemes",
+	setup(bundle) {
+		bundle.onResolve({ filter: /^@marijn\/find-cluster-break$/ }, () => ({
+			path: resolve("ui/pages/keys/editor/graphemes.ts"),
+		}));
+	},
+};
+
 /** Fails with a hint if a package is missing. test/ui/size.test.ts checks the sizes. */
 export async function buildUi() {
 	if (!existsSync("node_modules/preact")) {
@@ -49,9 +59,10 @@ export async function buildUi() {
 		chunkNames: "[name]-[hash]",
 		write: false,
 		bundle: true,
-		plugins: [withoutParsers],
+		plugins: [withoutParsers, withBrowserGraphemes],
 		splitting: true,
 		minify: true,
+		charset: "utf8",
 		platform: "browser",
 		format: "esm",
 		target: ["chrome123", "firefox125", "safari17.5"],

@@ -13,3 +13,11 @@ export function listNames(names: readonly string[], max = 3): string {
 export function capitalize(text: string): string {
 	return text.charAt(0).toUpperCase() + text.slice(1);
 }
+
+/** Makes the blanks at the ends of a name's parts visible, so that two different names do not look the same. */
+export function showBlanks(name: string): string {
+	return name.replaceAll(/\s+/g, (blanks, at: number) => {
+		const isAtEnd = [name[at - 1], name[at + blanks.length]].some((next) => next === undefined || next === "/");
+		return isAtEnd ? "␣".repeat(blanks.length) : blanks;
+	});
+}

@@ -127,7 +127,7 @@ describe("the UI of disco dev in Chromium", () => {
 	});
 
 	it("shows the whole cause of a failure at 1,280 pixels", async () => {
-		const longestAddress = "127.250.250.250:10999";
+		const longestAddress = host.replace(/\d+\.\d+$/, "250.250:10999");
 		const Check = { HTTP: `http://${longestAddress}/health`, Interval: "1s" };
 		await client.agent.registerService({ Name: "shop", Port: 10999, Meta: { route: "http://shop.test" }, Check });
 

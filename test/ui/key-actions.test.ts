@@ -184,23 +184,36 @@ describe("actions for keys in Chromium", () => {
 		await ui.leave();
 	});
 
-	it("undoes the last change of one key, but not of others that were written with it", async () => {
-		const entries = ["app/web.json", "app/new"].map((key) => ({ Key: key, Value: "bmV3", Flags: 0 }));
-		await agent.client.kv.import(entries, { overwrite: true });
-		const page = await ui.open("dc1/kv/app/web.json");
+	it("undoes the last change of a key as a whole, and says which lock that ends", async () => {
+		await agent.client.kv.copy("app/web.json", "app/new", { move: true });
+		const page = await ui.open("dc1/kv/app/new");
 		await button(page, "Undo last change…").click();
-		await submit(page, "Undo the last change to app/web.json", "Undo");
-		await page.getByText("The last change to app/web.json was undone.").waitFor();
-
-		expect([await readValue("app/web.json"), await readValue("app/new")]).toEqual([original, "new"]);
-		expect(await flagsOf("app/web.json")).toBe(flags);
-		await page.goto(`${ui.root}ui/dc1/kv/app/new`);
-		await button(page, "Undo last change…").click();
-		await dialog(page, "Undo the last change to app/new").getByText("Deletes the key").waitFor();
+		await dialog(page, "Undo the last change to app/new").getByText("Creates 1 key").waitFor();
 		await submit(page, "Undo the last change to app/new", "Undo");
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
-
 		expect([await readValue("app/web.json"), await readValue("app/new")]).toEqual([original, undefined]);
+		expect(await flagsOf("app/web.json")).toBe(flags);
+
+		await agent.client.kv.put("lock", "", { acquire: await agent.client.session.create({}) });
+		await page.goto(`${ui.root}ui/dc1/kv/lock`);
+		await button(page, "Undo last change…").click();
+		await dialog(page, "Undo the last change to lock")
+			.getByText(/^Ends the lock on lock/)
+			.waitFor();
+		await ui.leave("404");
+	});
+
+	it("moves a folder to the root, but not because Enter was pressed twice", async () => {
+		const page = await ui.open("dc1/kv/app/");
+		await choose(page, "Move to…");
+		await dialog(page, "Move app/").getByLabel("New name").fill("/");
+		await page.keyboard.press("Enter");
+		const preview = dialog(page, "Move app/ to");
+		await preview.getByText("Creates 2 keys").waitFor();
+		expect(await preview.getByRole("heading").evaluate((heading) => heading.matches(":focus"))).toBe(true);
+
+		await submit(page, "Move app/ to", "Move");
+		expect((await agent.client.kv.keys("")).value).toEqual(["web.json", "worker.yaml"]);
 		await ui.leave("404");
 	});
 

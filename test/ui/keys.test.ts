@@ -15,7 +15,7 @@ import {
 const host = newHost();
 
 /** The spaces, the line breaks and the missing final newline must be preserved. */
-const original = '{\r\n  "port" :80,\r\n\t"workers":   4\r\n}';
+const original = '{\r\n  "port" :80,\r\n"host": "a",\r\n\t"workers":   4\r\n}';
 const flags = 18446744073709551615n;
 
 let agent: DevAgent;

@@ -55,7 +55,7 @@ async function typeDraft(page: Page, text: string): Promise<void> {
 	await editor(page).fill(text);
 }
 
-/** Opens a second tab. More would use up the browser's six connections, because no tab counts as hidden here. */
+/** Opens a further tab. No tab counts as hidden here. */
 async function openTab(path: string): Promise<Page> {
 	const tab = await ui.page.context().newPage();
 	onTestFinished(() => tab.close());
@@ -139,6 +139,30 @@ describe("the end of access in Chromium", () => {
 		await seeLogin(tab);
 		expect(await readStorage(tab)).not.toContain(user.secret);
 		await ui.leave("403");
+	});
+
+	it("logs out a tab that shows another page at that moment", async () => {
+		const user = await createUser();
+		const tab = await openTab(`dc1/kv/app/#token=${user.secret}`);
+		await seeUser(tab, user.name);
+		await tab.goto(new URL("/empty", ui.root).href);
+
+		await logOut(await ui.open(`dc1/services#token=${user.secret}`));
+		await tab.goBack();
+		await seeLogin(tab);
+		expect(await readStorage(tab)).not.toContain(user.secret);
+		await ui.leave("403");
+	});
+
+	it("updates more windows than the browser has connections", async () => {
+		const tabs: Page[] = [];
+		while (tabs.length < 7) {
+			tabs.push(await openTab("dc1/kv/app/#token=root"));
+			await tabs.at(-1)?.getByRole("row", { name: /color/ }).waitFor();
+		}
+
+		await client.kv.put("app/news", "1");
+		for (const tab of tabs) await tab.getByRole("row", { name: /news/ }).waitFor();
 	});
 
 	it("leaves the next user neither a draft nor an Undo", async () => {

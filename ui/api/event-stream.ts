@@ -1,5 +1,6 @@
 import { parseServerSentEvents } from "../../lib/formats/server-sent-events.ts";
 import { request } from "./request.ts";
+import { mayStream } from "./stream-turn.ts";
 
 /** An endpoint to watch, and the index of the data that the page already has. */
 export interface Watched {
@@ -19,12 +20,17 @@ export interface StreamEvent {
  */
 const silenceMaxMs = 45_000;
 
-/** Reads the stream of an endpoint, starting at `index`. Runs until an error occurs or `signal` is aborted. */
+/**
+ * Reads the stream of an endpoint, starting at `index`. Runs until an error occurs or `signal` is aborted. In a window
+ * that may not stream, it returns at once.
+ */
 export async function readEvents(
 	{ path, index }: Watched,
 	signal: AbortSignal,
 	onEvent: (event: StreamEvent) => void,
-): Promise<never> {
+): Promise<void> {
+	if (!mayStream.peek()) return;
+
 	const silence = new AbortController();
 	const withSilenceTimeout = <T>(promise: Promise<T>): Promise<T> => {
 		const timer = setTimeout(() => silence.abort(new Error("the agent stopped sending data")), silenceMaxMs);

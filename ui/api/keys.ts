@@ -151,11 +151,6 @@ export function rollBackKey({ Key: key, Index: target }: Revision, index: number
 	return sendBulkChange(keyPath("disco/kv-rollback", key, { index: target, cas: index, ...auditParameters(note) }));
 }
 
-/** Deletes a key. Returns false if it was modified after `index`. */
-export async function deleteKey({ key, index }: Pick<NewValue, "key" | "index">, note: string): Promise<boolean> {
-	return (await sendWrite("DELETE", keyPath("kv", key, { cas: index, ...auditParameters(note) }))).trim() === "true";
-}
-
 /**
  * Writes a key, and judges a failure by what the key holds afterwards, because this or an earlier attempt may have
  * succeeded although its response was lost. Returns false if the key was modified after `index` and holds
@@ -235,8 +230,8 @@ export function deleteKeys(names: readonly string[], { dry, preview }: BulkOptio
 }
 
 /** Reverts everything that was written at an index. Fails if one of the keys has changed since. */
-export function undoChange(index: number, { dry }: BulkOptions = {}): Promise<BulkResult> {
-	return sendBulkChange(withQuery("v1/disco/kv-undo", { index, dry, ...auditParameters("") }));
+export function undoChange(index: number, { dry, preview }: BulkOptions = {}): Promise<BulkResult> {
+	return sendBulkChange(withQuery("v1/disco/kv-undo", { index, dry, preview, ...auditParameters("") }));
 }
 
 async function sendBulkChange(path: string, body?: string): Promise<BulkResult> {

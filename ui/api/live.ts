@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 import { openChanges } from "./changes.ts";
 import type { Watched } from "./event-stream.ts";
 import { isDenial, StatusError } from "./request.ts";
+import { mayStream } from "./stream-turn.ts";
 
 /** Data that a page keeps up to date. During a failure other than a denial, the last value is kept. */
 export interface Live<T> {
@@ -67,8 +68,8 @@ export const staleness = computed(() => (interruption.value?.status === 403 ? un
 export type Show<T> = (data: Pick<Page<T>, "value" | "isPartial">) => void;
 
 /**
- * Passes data to `show`, and again after each change. It throws when it can no longer get updates, and is then called
- * again after `retryMs`.
+ * Passes data to `show`, and again after each change. It returns or throws when it gets no more updates, and is then
+ * called again after `retryMs`.
  */
 type Follow<T> = (show: Show<T>, signal: AbortSignal) => Promise<void>;
 
@@ -111,7 +112,7 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 			// A hidden tab receives no changes, so its data is current only up to this moment.
 			if (isUpToDate) state.value = { ...state.peek(), readAt: currentAsOf(state.peek()) };
 		};
-	}, [visible]);
+	}, [visible, mayStream.value]);
 
 	return useComputed(() => state.value);
 }
@@ -171,7 +172,8 @@ async function readOnEachChange<T>(read: Read<T>, show: Show<T>, signal: AbortSi
 	const page = await read(signal);
 	show(page);
 
-	const changes = page.watched === undefined ? { next: () => pause(pollMs) } : openChanges(page.watched, signal);
+	const watched = mayStream.peek() ? page.watched : undefined;
+	const changes = watched === undefined ? { next: () => pause(pollMs) } : openChanges(watched, signal);
 	while (!signal.aborted) {
 		await changes.next();
 		// Wait briefly, so that a burst of changes causes only one read.

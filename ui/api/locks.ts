@@ -90,35 +90,36 @@ interface KeyRecord {
 /** Maximum number of attempts to change a lock. An attempt fails if someone else writes the key at the same time. */
 const attemptsMax = 5;
 
-/** Releases a lock on behalf of its session. The key keeps its value. */
-export async function releaseLock(key: string, session: string): Promise<void> {
-	await changeLock("unlock", key, session);
+/**
+ * Releases a lock on behalf of its session. The key keeps its value. Returns the index of the release, or undefined if
+ * the session had already given up the lock.
+ */
+export function releaseLock(key: string, session: string): Promise<number | undefined> {
+	return changeLock("unlock", key, session);
 }
 
-/** Gives a lock back to its session. Fails if the session has ended or another session holds the lock. */
-export async function restoreLock(key: string, session: string): Promise<void> {
-	await changeLock("lock", key, session);
+/** Undoes the release at an index. Fails if the session has ended, or if the key has changed since. */
+export async function restoreLock(key: string, session: string, releaseIndex: number): Promise<void> {
+	await changeLock("lock", key, session, releaseIndex);
 }
 
 /**
  * Locks or unlocks a key on behalf of a session. Both operations also write a value, so this reads the current value
  * and writes it back. The write is a transaction that checks the key's index, so that it cannot overwrite a concurrent
- * change.
+ * change. Returns the index of the write.
  */
-async function changeLock(verb: "lock" | "unlock", key: string, session: string): Promise<void> {
+async function changeLock(verb: "lock" | "unlock", key: string, session: string, expectedIndex?: number) {
 	for (let attempt = 1; ; attempt++) {
 		// Unlike `get`, this verb does not fail for a missing key. It returns a record with the index 0.
 		const readRequest = JSON.stringify([{ KV: { Verb: "get-or-empty", Key: key } }]);
-		const { Results: results } = parseWithFlags(await sendWrite("PUT", "v1/txn", readRequest)) as {
-			readonly Results: readonly { readonly KV: KeyRecord }[];
-		};
-
-		const record = results[0]?.KV;
+		const record = await sendTransaction(readRequest);
 		if (record === undefined || record.ModifyIndex === 0)
 			throw new Error(`${key} no longer exists. Its holder may have stopped and deleted it.`);
 		const holder = record.Session ?? "";
 		if (holder !== "" && holder !== session) throw new Error(`Another session now holds ${key}.`);
-		if (verb === "unlock" && holder === "") return;
+		if (verb === "unlock" && holder === "") return undefined;
+		if (expectedIndex !== undefined && record.ModifyIndex !== expectedIndex)
+			throw new Error(`${key} has changed since its release.`);
 
 		const { Value, Flags, ModifyIndex } = record;
 		const operations = [
@@ -129,14 +130,19 @@ async function changeLock(verb: "lock" | "unlock", key: string, session: string)
 		const body = JSON.stringify(operations).replace(/"Flags":"(\d+)"/, '"Flags":$1');
 
 		try {
-			await sendWrite("PUT", "v1/txn", body);
-			return;
+			return (await sendTransaction(body))?.ModifyIndex;
 		} catch (error) {
 			const isConflict = error instanceof StatusError && error.status === 409;
 			if (!isConflict) throw error;
 			if (attempt === attemptsMax) throw new Error(`The agent refused to ${verb} ${key}: ${rollbackCause(error)}`);
 		}
 	}
+}
+
+/** Returns the key as the last operation has left it. */
+async function sendTransaction(body: string): Promise<KeyRecord | undefined> {
+	const response = parseWithFlags(await sendWrite("PUT", "v1/txn", body));
+	return (response as { readonly Results: readonly { readonly KV: KeyRecord }[] }).Results.at(-1)?.KV;
 }
 
 /** Returns why the agent has refused a transaction. Its response is JSON, unless it was cut off or a proxy sent it. */

@@ -103,6 +103,24 @@ test.each([
 	expect(stored()).toEqual(expected);
 });
 
+test.each([false, true])(
+	"a tab that was not loaded during a logout has no token, also after a new login: %s",
+	async (again) => {
+		logIn("secret", false);
+		const tab = sessionStorage;
+		expect((await loadPage()).token.value).toBe("secret");
+
+		const browser = localStorage;
+		stubBrowser();
+		vi.stubGlobal("localStorage", browser);
+		logOut();
+		if (again) logIn("secret", false);
+
+		vi.stubGlobal("sessionStorage", tab);
+		expect([(await loadPage()).token.value, tab.getItem("disco-token")]).toEqual(["", ""]);
+	},
+);
+
 test("a login discards what was read anonymously, and repeating it does not reload", () => {
 	const before = [isAnonymous(), loginGeneration.value + 1];
 	for (const isPersistent of [false, true]) logIn("secret", isPersistent);

@@ -1,5 +1,6 @@
 import { effect, signal } from "@preact/signals";
 import { settings } from "../settings.ts";
+import { closeLogin, isLoginOpen, openLogin } from "./open-logins.ts";
 
 // A login ends in one way: the tab reloads. That discards everything that the login has left in memory, such as values,
 // drafts, dialogs and Undo notices, so no other module has to clean up.
@@ -16,7 +17,7 @@ const tokenFromUrl = new URLSearchParams(location.hash.slice(1)).get("token") ??
 if (tokenFromUrl !== "") {
 	history.replaceState(null, "", location.href.replace(/#.*/, ""));
 	// Encoded, a token with a stray character is unknown to the agent, instead of making every request fail.
-	sessionStorage.setItem(storageKey, isSendable(tokenFromUrl) ? tokenFromUrl : encodeURIComponent(tokenFromUrl));
+	storeForTab(isSendable(tokenFromUrl) ? tokenFromUrl : encodeURIComponent(tokenFromUrl));
 }
 
 /** The token that requests send. Empty without a login. */
@@ -37,14 +38,23 @@ export function isSendable(secret: string): boolean {
 	return /^[ -~\u00a0-\u00ff]*$/.test(secret);
 }
 
+function storeForTab(secret: string): void {
+	openLogin(secret);
+	sessionStorage.setItem(storageKey, secret);
+}
+
+/** It first removes a token that has logged out while this tab was not loaded. */
 function storedToken(): string {
+	const own = sessionStorage.getItem(storageKey);
+	if (own && !isLoginOpen(own)) sessionStorage.setItem(storageKey, "");
 	return sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey) ?? "";
 }
 
 /** Stores the token for this tab only, or permanently in this browser if `isPersistent` is set. */
 export function logIn(secret: string, isPersistent: boolean): void {
 	removeStoredToken();
-	(isPersistent ? localStorage : sessionStorage).setItem(storageKey, secret);
+	if (isPersistent) localStorage.setItem(storageKey, secret);
+	else storeForTab(secret);
 	if (token.peek() === "" || token.peek() === secret) token.value = secret;
 	else reload();
 }
@@ -52,6 +62,7 @@ export function logIn(secret: string, isPersistent: boolean): void {
 /** Ends the login in all tabs that have it, and removes any token that the browser would keep. */
 export function logOut(): void {
 	localStorage.removeItem(storageKey);
+	closeLogin(token.peek());
 	sameLogin?.postMessage(false);
 	endLogin(/* isRejected */ false);
 }

@@ -7,7 +7,7 @@ const { navigate } = await import("../router.ts");
 const { deregister, drain, readInstances, readServiceNames, removeNode, runForEach, setMaintenance } = await import(
 	"./agents.ts"
 );
-const { deleteKey, exportKeys, writeKey } = await import("./keys.ts");
+const { exportKeys, writeKey } = await import("./keys.ts");
 const { readLocks, releaseLock, restoreLock } = await import("./locks.ts");
 const { startMaintenance } = await import("./maintenance.ts");
 const { deleteQuery } = await import("./queries.ts");
@@ -135,18 +135,20 @@ test("nobody counts as the holder of a semaphore that was not read", async () =>
 
 test("a lock whose key has gone is not created again", async () => {
 	const requests = stubAgent(() => ({ Results: [] }));
-	await expect(restoreLock("k", "mine")).rejects.toThrow("no longer exists");
+	await expect(restoreLock("k", "mine", 7)).rejects.toThrow("no longer exists");
 	expect(requests).toHaveLength(1);
 });
 
 const lockFlags = "3304740253564472344";
+const restoreAt = (index: number) => (key: string, session: string) => restoreLock(key, session, index);
 
 test.each([
 	["releasing one's own lock", releaseLock, "mine", [200], "done"],
 	["releasing a lock that is free", releaseLock, "", [], "done"],
 	["releasing another session's lock", releaseLock, "other", [], "Another session"],
-	["restoring a free lock", restoreLock, "", [200], "done"],
-	["restoring another session's lock", restoreLock, "other", [], "Another session"],
+	["restoring a free lock", restoreAt(7), "", [200], "done"],
+	["restoring a lock that somebody else has had since", restoreAt(5), "", [], "changed since"],
+	["restoring another session's lock", restoreAt(7), "other", [], "Another session"],
 	["a concurrent write", releaseLock, "mine", [409, 200], "done"],
 	["constant concurrent writes", releaseLock, "mine", [409, 409, 409, 409, 409], "refused"],
 	["a missing permission", releaseLock, "mine", [403], "refused"],
@@ -155,7 +157,8 @@ test.each([
 	const writes: string[] = [];
 	stubAgent(({ init }) => {
 		const body = init.body as string;
-		return body.includes('"get-or-empty"') ? new Response(record) : failure(statuses[writes.push(body) - 1] ?? 500);
+		const status = body.includes('"get-or-empty"') ? 200 : (statuses[writes.push(body) - 1] ?? 500);
+		return status === 200 ? new Response(record) : failure(status);
 	});
 
 	expect(await outcomeOf(change("k", "mine"))).toContain(outcome);
@@ -173,7 +176,15 @@ test.each([
 			? { Results: [{ KV: { Value: null, Flags: 0, ModifyIndex } }] }
 			: new Response(rollback, { status: 409 }),
 	);
-	expect(await outcomeOf(restoreLock("k", "mine"))).toBe(outcome);
+	expect(await outcomeOf(restoreLock("k", "mine", 7))).toBe(outcome);
+});
+
+test.each([
+	["mine", 7],
+	["", undefined],
+])("the release of a lock that %j holds can be undone at the index %s", async (Session, index) => {
+	stubAgent(() => ({ Results: [{ KV: { Value: null, Flags: 0, ModifyIndex: 7, Session } }] }));
+	expect(await releaseLock("k", "mine")).toBe(index);
 });
 
 test("a query whose definition cannot be kept for Undo is not deleted", async () => {
@@ -187,12 +198,11 @@ test.each(["a/../b", "a//b", "a?recurse", "a#b", "a%2Fb"])(
 	async (key) => {
 		const requests = stubAgent(() => true);
 		await writeKey({ key, bytes: new Uint8Array(), flags: "0", index: 7 }, "");
-		await deleteKey({ key, index: 7 }, "");
 
 		const targets = requests.map(
 			({ url }) => url.searchParams.get("key") ?? decodeURIComponent(url.pathname.slice("/v1/kv/".length)),
 		);
-		expect(targets).toEqual([key, key]);
+		expect(targets).toEqual([key]);
 	},
 );
 

@@ -29,3 +29,7 @@ it("shows the difference of long lines", () => {
 	expect(shown(`${start}1,`, `${start}2,`)).toEqual([`-${part}1,`, `+${part}2,`]);
 	expect(shown(start, `${start}\n`)).toEqual([`-${part}`, `+${part}⏎`]);
 });
+
+it("cuts off a change of 150,000 lines", () => {
+	expect(changedLines("a\n", "b\n".repeat(150_000))).toHaveLength(2_000);
+});

@@ -39,8 +39,8 @@ export function changedLines(before: string, after: string): readonly ChangedLin
 	let position = 0;
 
 	for (const { from, to, newFrom, newTo } of diffLists(oldLines, newLines)) {
-		const removed = oldLines.slice(from, to);
-		const added = newLines.slice(newFrom, newTo);
+		const removed = oldLines.slice(from, Math.min(to, from + linesMax));
+		const added = newLines.slice(newFrom, Math.min(newTo, newFrom + linesMax));
 
 		// Of the unchanged lines before this change, show those that follow the previous change and those that lead up to
 		// this one. Any lines in between become a gap.
@@ -69,7 +69,7 @@ function toContextLine(line: string): ChangedLine {
 }
 
 /** Splits a text into lines, each of which keeps its line break. */
-function splitLines(text: string): readonly string[] {
+export function splitLines(text: string): readonly string[] {
 	return text === "" ? [] : text.split(/(?<=\n)/);
 }
 

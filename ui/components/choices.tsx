@@ -70,3 +70,18 @@ export function Segments({ name, label, options }: ChoiceProps) {
 		</fieldset>
 	);
 }
+
+/** Shows each of these query parameters that is set, for filters whose control is hidden. A click removes the filter. */
+export function ActiveFilters({ names }: { readonly names: readonly string[] }) {
+	return (
+		<>
+			{names
+				.filter((name) => getParameter(name) !== "")
+				.map((name) => (
+					<button key={name} type="button" title="Remove this filter" onClick={() => setParameter(name, "")}>
+						{name}: {getParameter(name)} ×
+					</button>
+				))}
+		</>
+	);
+}

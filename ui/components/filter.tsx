@@ -1,6 +1,6 @@
 import { type State, severity } from "../health.ts";
 import { getParameter, setParameter } from "../router.ts";
-import { Choice, SearchField, Segments } from "./choices.tsx";
+import { ActiveFilters, Choice, SearchField, Segments } from "./choices.tsx";
 import { Icon } from "./icon.tsx";
 import { Menu } from "./menu.tsx";
 
@@ -43,6 +43,7 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 	return (
 		<>
 			<SearchField label={label} />
+			<ActiveFilters names={getParameter("status") === "problem" ? ["tag"] : ["tag", "status"]} />
 			<Segments
 				name="status"
 				label="Show"
@@ -81,6 +82,8 @@ export interface FilteredRow {
 	/** The lowercase texts that the filter searches. */
 	readonly texts: readonly string[];
 	readonly tags?: readonly string[];
+	/** A further state in which the filter finds the row, such as that of a service's ejected instance. */
+	readonly partState?: State | undefined;
 	/** Time of the last change, in milliseconds since 1970. */
 	readonly changedAt?: number | undefined;
 }
@@ -112,8 +115,8 @@ export function applyFilter<Row extends FilteredRow>(rows: readonly Row[], filte
 	const { words, status, tag, sort } = filter;
 	return rows
 		.filter(
-			({ state, texts, tags = [] }) =>
-				(status === "" || state === status || (status === "problem" && isProblem(state))) &&
+			({ state, partState, texts, tags = [] }) =>
+				(status === "" || state === status || partState === status || (status === "problem" && isProblem(state))) &&
 				(tag === "" || tags.includes(tag)) &&
 				words.every((word) => texts.some((text) => text.includes(word))),
 		)

@@ -15,23 +15,29 @@ interface FormProps {
 	readonly denial?: string | undefined;
 	/** Handles the submission. If this fails, the form keeps its values and shows the error. */
 	readonly run: (values: Values) => Promise<void>;
+	/** Called with all values whenever the user changes one. */
+	readonly onChange?: (values: Values) => void;
 	/** Additional buttons. */
 	readonly children?: ComponentChildren;
 }
 
 /** A form built from a list of fields. The inputs are uncontrolled, and their values are read on submission. */
-export function Form({ fields, verb, shortcut, denial, run, children }: FormProps) {
+export function Form({ fields, verb, shortcut, denial, run, onChange, children }: FormProps) {
 	const failure = useSignal("");
 	const isRunning = useSignal(false);
+
+	const readValues = (form: HTMLFormElement): Values => {
+		const data = new FormData(form);
+		return Object.fromEntries(fields.map(({ name }) => [name, data.getAll(name).join(",")]));
+	};
 
 	const submit = async (event: Event) => {
 		event.preventDefault();
 		if (isRunning.value || !(event.currentTarget instanceof HTMLFormElement)) return;
 
-		const data = new FormData(event.currentTarget);
 		isRunning.value = true;
 		try {
-			await run(Object.fromEntries(fields.map(({ name }) => [name, data.getAll(name).join(",")])));
+			await run(readValues(event.currentTarget));
 			failure.value = "";
 		} catch (error) {
 			failure.value = describeFailedAction(error);
@@ -41,7 +47,11 @@ export function Form({ fields, verb, shortcut, denial, run, children }: FormProp
 	};
 
 	return (
-		<form class="form" onSubmit={(event) => void submit(event)}>
+		<form
+			class="form"
+			onSubmit={(event) => void submit(event)}
+			onInput={({ currentTarget }) => onChange?.(readValues(currentTarget))}
+		>
 			{fields.map((field) =>
 				field.kind === "set" ? <SetField key={field.name} {...field} /> : <FormField key={field.name} {...field} />,
 			)}

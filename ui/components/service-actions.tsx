@@ -23,6 +23,9 @@ import type { Withdrawal } from "./remaining.tsx";
 const isInMaintenance = ({ Service: { ID: id }, Checks: checks }: Instance) =>
 	checks.some((check) => check.CheckID === `${serviceMaintenancePrefix}${id}`);
 
+/** Only an instance's own agent can change its maintenance. */
+const hasLiveAgent = ({ Checks: checks }: Instance) => agentStatus(checks) !== "failed";
+
 const isNodeInMaintenance = ({ Checks: checks }: Instance) =>
 	checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
 
@@ -59,7 +62,7 @@ export function ServiceActions({
 					Maintenance…
 				</Button>
 			)}
-			{inMaintenance.length > 0 && (
+			{inMaintenance.some(hasLiveAgent) && (
 				<Button denial={denial} onClick={() => void endMaintenance(async () => instances, name)}>
 					End maintenance
 				</Button>
@@ -115,11 +118,13 @@ async function readAllInstances(services: readonly string[]): Promise<readonly I
 async function endMaintenance(loadInstances: () => Promise<readonly Instance[]>, subject: string): Promise<void> {
 	try {
 		const all = await loadInstances();
-		const ended = all.filter(isInMaintenance);
+		const ended = all.filter(isInMaintenance).filter(hasLiveAgent);
+		const stuck = all.filter((each) => isInMaintenance(each) && !hasLiveAgent(each)).map(instanceName);
 		await runForEach(ended, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, false));
 
 		const result = ended.length > 0 ? `Maintenance ended for ${subject}.` : `No maintenance of ${subject} was ended.`;
-		notify(result + describeNodeMaintenance(all));
+		const exception = stuck.length === 0 ? "" : ` It continues for ${listNames(stuck)}, whose agent has failed.`;
+		notify(result + exception + describeNodeMaintenance(all));
 	} catch (error) {
 		notify(describeFailedAction(error));
 	}
@@ -149,32 +154,32 @@ export function InstanceActions({
 
 	return (
 		<>
-			{isInMaintenance(instance) ? (
-				<Button
-					isSmall
-					denial={denial}
-					label={`End maintenance for ${name}`}
-					onClick={() => void endMaintenance(async () => [instance], name)}
-				>
-					End maintenance
-				</Button>
-			) : (
-				agent !== "failed" && (
-					<>
+			{isInMaintenance(instance)
+				? agent !== "failed" && (
 						<Button
 							isSmall
 							denial={denial}
-							label={`Maintenance for ${name}`}
-							onClick={() => askForInstanceMaintenance(instance)}
+							label={`End maintenance for ${name}`}
+							onClick={() => void endMaintenance(async () => [instance], name)}
 						>
-							Maintenance…
+							End maintenance
 						</Button>
-						<Button isSmall denial={denial} label={`Drain ${name}`} onClick={() => confirmDrain(instance)}>
-							Drain…
-						</Button>
-					</>
-				)
-			)}
+					)
+				: agent !== "failed" && (
+						<>
+							<Button
+								isSmall
+								denial={denial}
+								label={`Maintenance for ${name}`}
+								onClick={() => askForInstanceMaintenance(instance)}
+							>
+								Maintenance…
+							</Button>
+							<Button isSmall denial={denial} label={`Drain ${name}`} onClick={() => confirmDrain(instance)}>
+								Drain…
+							</Button>
+						</>
+					)}
 			{children}
 			<Button isSmall isDanger denial={denial} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
 				Deregister…

@@ -1,6 +1,7 @@
 import { type Signal, useSignal } from "@preact/signals";
 import type { ComponentChildren, TargetedMouseEvent } from "preact";
 import type { State } from "../health.ts";
+import { showBlanks } from "../words.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { Rows } from "./rows.tsx";
 import { StateIcon } from "./state.tsx";
@@ -189,7 +190,7 @@ export function Name({ text, state, icon, href, before = "", kind }: NameProps) 
 	const name = (
 		<bdi dir="ltr">
 			{before !== "" && <span class="quiet">{before}</span>}
-			{text}
+			{showBlanks(text)}
 		</bdi>
 	);
 

@@ -4,7 +4,7 @@ import type { SearchResults } from "../../protocol/api/index.ts";
 import { shortInstanceName } from "../../protocol/catalog/instance-name.ts";
 import { describeError } from "../api/request.ts";
 import { search } from "../api/search.ts";
-import { routes } from "../api/situation.ts";
+import { lostServers, routes } from "../api/situation.ts";
 import { Dialog, showDialog } from "../components/dialog.tsx";
 import { linkToKey } from "../pages/keys/link.ts";
 import { linkTo, navigate } from "../router.ts";
@@ -155,8 +155,18 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 function allMatches(text: string, found: readonly Match[], actions: readonly PageAction[]): readonly Match[] {
 	const isExact = (match: Match) => Number(match.text.toLowerCase() === text.toLowerCase());
 	const isInternal = (match: Match) => Number(match.kind === "Key" && match.text.startsWith("disco/"));
-	const all = [...found, ...findRoutes(text), ...findLocalMatches(text, actions)];
+	const all = [...found, ...findLost(text, found), ...findRoutes(text), ...findLocalMatches(text, actions)];
 	return all.sort((a, b) => isExact(b) - isExact(a) || isInternal(a) - isInternal(b));
+}
+
+/** Returns the lost servers and their services, which have left the catalog but are still listed. */
+function findLost(text: string, found: readonly Match[]): readonly Match[] {
+	const lost = lostServers.value.flatMap(({ name, services }) => [
+		createMatch("Node", name, "lost", "nodes", name),
+		...services.map((service) => createMatch("Service", service, `lost with ${name}`, "services", service)),
+	]);
+	const isNew = ({ target }: Match) => !found.some((each) => each.target === target);
+	return lost.filter((match) => text !== "" && match.text.toLowerCase().includes(text.toLowerCase()) && isNew(match));
 }
 
 /** Returns the routes whose addresses contain the text, which may be pasted from a browser's address bar. */

@@ -84,9 +84,11 @@ function NewEventForm({ close }: { readonly close: () => void }) {
 					});
 
 					const { datacenter } = currentPage.peek();
+					const condition =
+						node + service + tag === "" ? "once this agent receives it" : "only if this agent matches its filters";
 					notify(
 						datacenter === settings.datacenter
-							? `${name} was fired. It will appear below once this agent receives it.`
+							? `${name} was fired. It will appear below ${condition}.`
 							: `${name} was fired in ${datacenter}.`,
 					);
 					close();

@@ -205,8 +205,9 @@ function confirmRelease(name: string, session: SessionLocks): void {
 		),
 		verb: "Release",
 		run: async () => {
-			await releaseLock(name, id);
-			notify(`${name} is free.`, () => restoreLock(name, id));
+			const index = await releaseLock(name, id);
+			if (index === undefined) notify(`${name} was already free.`);
+			else notify(`${name} is free.`, () => restoreLock(name, id, index));
 		},
 	});
 }

@@ -188,6 +188,8 @@ function formatWelcome(
 	];
 
 	const suggestions = [
+		// Only requests to a route appear in the web UI's charts.
+		...(proxy.servesRoutes ? [`curl ${sampleUrl}`] : []),
 		...(proxy.installed ? [`curl http://${host}:${options.proxyPort}/`] : []),
 		`curl http://${host}:${options.httpPort}/v1/health/service/api?passing`,
 		`${dig} api.service.consul SRV`,

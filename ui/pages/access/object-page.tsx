@@ -15,6 +15,8 @@ import { tokenId } from "../../api/login.ts";
 import { denialFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
+import { createDrafts } from "../../components/drafts.ts";
+import type { Values } from "../../components/fields.ts";
 import { Form } from "../../components/form.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
@@ -91,13 +93,23 @@ interface DefinitionProps extends ObjectPageProps {
 	readonly denial: string | undefined;
 }
 
+/** The unsaved forms, with the versions that they were opened with. */
+const drafts = createDrafts<{ readonly version: Editable; readonly values: Values }>();
+
 function DefinitionCard({ kind, id, list, editable, denial }: DefinitionProps) {
 	// The form keeps showing the version that it was opened with. If someone else changes the object, the user can switch
 	// to the new version, so the form never mixes fields from two versions.
-	const openedVersion = useSignal(editable);
+	const url = linkTo("acls", [list, id ?? ""]);
+	const openedVersion = useSignal(drafts.get(url)?.version ?? editable);
 	const { object } = openedVersion.value;
 	const isOutdated = object !== undefined && object.ModifyIndex !== editable.object?.ModifyIndex;
+	const fields = buildFields(kind, openedVersion.value);
+	const keepDraft = (values: Values) => {
+		if (fields.every(({ name, initial = "" }) => values[name] === initial)) drafts.delete(url);
+		else drafts.set(url, { version: openedVersion.value, values });
+	};
 	const showNewVersion = () => {
+		drafts.delete(url);
 		openedVersion.value = editable;
 	};
 
@@ -114,11 +126,16 @@ function DefinitionCard({ kind, id, list, editable, denial }: DefinitionProps) {
 			)}
 			<Form
 				key={object?.ModifyIndex}
-				fields={buildFields(kind, openedVersion.value)}
+				fields={fields.map((field) => ({
+					...field,
+					initial: drafts.get(url)?.values[field.name] ?? field.initial ?? "",
+				}))}
+				onChange={keepDraft}
 				verb={id === undefined ? "Create" : "Save"}
 				denial={denial}
 				run={async (values) => {
 					const saved = await saveAclObject(kind, id, buildAclObject(kind, values, object));
+					drafts.delete(url);
 					notify(id === undefined ? `The ${kind} was created.` : `The ${kind} was saved and applies immediately.`);
 					if (id === undefined) navigate(linkTo("acls", [list, saved]));
 					else openedVersion.value = (await readEditable(kind, id, AbortSignal.timeout(10_000))).value;

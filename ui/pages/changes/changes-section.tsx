@@ -3,7 +3,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { useLive } from "../../api/live.ts";
 import { describeError } from "../../api/request.ts";
 import { chooseRange, chosenRange, readTimeline, type TimelineQuery } from "../../api/timeline.ts";
-import { Choice, SearchField } from "../../components/choices.tsx";
+import { ActiveFilters, Choice, SearchField } from "../../components/choices.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { TimeChoice } from "../../components/timeline-bars.tsx";
@@ -66,6 +66,7 @@ function Filters() {
 	return (
 		<>
 			<SearchField label="Filter by service, node, key or person" typed={pendingText.value} onInput={search} />
+			<ActiveFilters names={["service", "node", "key"]} />
 			<Choice name="kind" label="Kind" options={kindOptions} />
 			<TimeChoice />
 		</>

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { baseName, foldersAbove } from "../../api/key-names.ts";
 import { Title } from "../../components/page.tsx";
+import { showBlanks } from "../../words.ts";
 import { linkToKey } from "./link.ts";
 
 /** Shows the last segment of a name as the title, after links to its parent folders. */
@@ -18,11 +19,11 @@ export function KeyTitle({
 
 	return (
 		<Title
-			text={baseName(name) || "Keys"}
+			text={showBlanks(baseName(name)) || "Keys"}
 			badge={badge}
 			before={ancestors.map((folder) => (
 				<a key={folder} href={linkToKey(folder)}>
-					{baseName(folder).replace(/\/$/, "") || "Keys"}
+					{showBlanks(baseName(folder)).replace(/\/$/, "") || "Keys"}
 				</a>
 			))}
 		>

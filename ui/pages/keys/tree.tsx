@@ -5,6 +5,7 @@ import { baseName, isFolder } from "../../api/key-names.ts";
 import { readFolder, readKeysIndex } from "../../api/keys.ts";
 import { usePolled } from "../../api/tools.ts";
 import { Icon } from "../../components/icon.tsx";
+import { showBlanks } from "../../words.ts";
 import { linkToKey } from "./link.ts";
 
 /** Maximum number of names that the tree shows per folder. The folder's page shows them all. */
@@ -117,7 +118,7 @@ function Folder({ name, count, current }: FolderProps) {
 function TreeLink({ name, current }: { readonly name: string; readonly current: string }) {
 	return (
 		<a href={linkToKey(name)} aria-current={name === current ? "page" : undefined}>
-			{baseName(name)}
+			{showBlanks(baseName(name))}
 		</a>
 	);
 }

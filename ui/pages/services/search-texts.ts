@@ -32,7 +32,8 @@ function buildTexts(nodes: readonly NodeSummary[]): ReadonlyMap<string, string> 
 	for (const node of nodes) {
 		for (const service of node.Services) {
 			const name = shortInstanceName({ ID: service.ID, Node: node.Node });
-			const terms = [service.ID, name, instanceAddress({ Node: node, Service: service }), ...metaPairs(service.Meta)];
+			const address = instanceAddress({ Node: node, Service: service });
+			const terms = [service.ID, name, address, ...metaPairs(service.Meta), ...metaPairs(node.Meta)];
 			texts.set(service.Service, `${texts.get(service.Service) ?? ""}\n${terms.join("\n").toLowerCase()}`);
 		}
 	}

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { notLoaded } from "../../api/live.ts";
-import { afterStatus, liveServices, routes, services } from "../../api/situation.ts";
+import { afterStatus, faults, liveServices, routes, services } from "../../api/situation.ts";
 import { isAnonymous } from "../../api/token.ts";
 import { Command, CopyJson } from "../../components/copy.tsx";
 import { renderTags } from "../../components/facts.tsx";
@@ -23,6 +23,7 @@ interface Row extends ServiceState {
 	readonly address: string | undefined;
 	/** The lowercase texts that the filter searches. */
 	readonly texts: readonly string[];
+	readonly partState: "ejected" | undefined;
 }
 
 /** Lists the services and their health. */
@@ -42,7 +43,8 @@ export function ServicesPage() {
 		const [tags, address] = [summary?.Tags ?? [], addresses.get(name)];
 		const ownText = [name, ...tags, routeTexts.get(name)].join("\n").toLowerCase();
 		const texts = [ownText, searchTexts.value.value?.get(name) ?? ""];
-		return { name, state, health, reason, changedAt, summary, tags, address, texts };
+		const partState = faults.value.get(name)?.some(({ kind }) => kind === "ejected") ? "ejected" : undefined;
+		return { name, state, partState, health, reason, changedAt, summary, tags, address, texts };
 	});
 
 	// Without the search texts, it is unknown whether really nothing matches.

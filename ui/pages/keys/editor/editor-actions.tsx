@@ -2,7 +2,6 @@ import { baseName, isFolder, parentFolder } from "../../../api/key-names.ts";
 import {
 	type BulkOptions,
 	copyKeys,
-	deleteKey,
 	deleteKeys,
 	exportKeys,
 	importKeys,
@@ -139,6 +138,8 @@ export function promptForCopy(from: string, isMove: boolean): void {
  * that is missing. If the user typed a folder for a key, the key keeps its last segment.
  */
 function resolveNewName(from: string, typed: string): string {
+	// The root folder has no name.
+	if (typed === "/") return isFolder(from) ? "" : baseName(from);
 	if (isFolder(from) === isFolder(typed)) return typed;
 	return isFolder(from) ? `${typed}/` : typed + baseName(from);
 }
@@ -183,26 +184,20 @@ export function confirmRestore(revision: Revision, current: KeyValue | null, onR
 	});
 }
 
-/** Reverts the last change to a key. Other keys that were written in the same change are not affected. */
+/** Reverts the last change to a key as a whole, so that undoing a move brings back its source. */
 export async function confirmUndo(current: KeyValue): Promise<void> {
-	const { key, index, createdAt } = current;
+	const { key, createdAt } = current;
 	const [last, previous] = await readHistory(key, AbortSignal.timeout(timeoutMs));
 	// The history may have been trimmed. A single revision is enough only if it is the one that created the key.
 	if (last === undefined || (previous === undefined && createdAt !== last.Index))
 		throw new Error("The previous value is not stored.");
 
-	const wasMissing = previous === undefined || previous.Deleted;
-	const note = "Undo of the last change";
-	confirmAction({
+	await previewChange({
 		title: `Undo the last change to ${key}`,
-		effect: wasMissing ? <p>Deletes the key, because it did not exist before.</p> : showDifference(current, previous),
 		verb: "Undo",
-		run: async () => {
-			if (!wasMissing) await restoreIfUnchanged(previous, index, note);
-			else if (!(await deleteKey({ key, index }, note))) throw conflictError();
-			refreshTree();
-			notify(`The last change to ${key} was undone.`);
-		},
+		typed: key,
+		effect: previous !== undefined && !previous.Deleted && showDifference(current, previous),
+		send: (options) => undoChange(last.Index, options),
 	});
 }
 
@@ -296,7 +291,9 @@ export function downloadValue({ key, bytes }: KeyValue): void {
 export async function downloadKeys(names: readonly string[]): Promise<void> {
 	const [first = ""] = names;
 	const name = names.length === 1 ? first : parentFolder(first);
-	const { text, isComplete, secretCount } = await exportKeys(names);
+	const { text, isComplete, secretCount } = await exportKeys(names).catch((error: unknown) => {
+		throw error instanceof StatusError && error.status === 404 ? new Error("There are no keys to export.") : error;
+	});
 	download(`${name.replace(/\/$/, "").replaceAll("/", "-") || "keys"}.json`, text);
 	if (!isComplete) notify("The file is incomplete, because this token cannot read some of the keys.");
 	if (secretCount > 0) notify("The file leaves out the secrets. “disco kv export -secrets=include” exports them.");

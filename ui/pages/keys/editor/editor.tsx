@@ -2,9 +2,9 @@ import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { checkSyntax, type KeyValue, saveKey } from "../../../api/keys.ts";
 import { describeError } from "../../../api/request.ts";
-import { hasLoginEnded } from "../../../api/token.ts";
 import { confirmAction } from "../../../components/action.tsx";
 import { Diff } from "../../../components/diff.tsx";
+import { createDrafts } from "../../../components/drafts.ts";
 import { notify } from "../../../components/notices.tsx";
 import { linkToKey } from "../link.ts";
 import { decodeUtf8, displayText } from "../text.ts";
@@ -38,12 +38,7 @@ interface Draft {
  * The unsaved drafts, which survive navigation to other pages. They are indexed by URL rather than by key name, because
  * other datacenters may have a key with the same name.
  */
-const drafts = new Map<string, Draft>();
-
-// Make the browser ask for confirmation before it closes a tab with unsaved drafts. They do not outlive a login.
-addEventListener("beforeunload", (event) => {
-	if (drafts.size > 0 && !hasLoginEnded.peek()) event.preventDefault();
-});
+const drafts = createDrafts<Draft>();
 
 /** Edits a value. If someone else saves in the meantime, shows their change and offers to merge it. */
 export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
@@ -91,6 +86,11 @@ export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 		// Locking a key changes its index but not its value. Adopt the new index, or the check-and-set write would fail.
 		if (!hasConflict && base?.index !== current?.index) updateDraft({ base: current });
 	}, [current, hasConflict]);
+
+	useEffect(() => {
+		// The editor cannot show a value that has become binary. Only a draft is a reason to stay.
+		if (current !== null && decodeUtf8(current.bytes) === undefined && !drafts.has(url)) close();
+	}, [current]);
 
 	useEffect(() => {
 		if (container.current === null) return;
@@ -287,7 +287,8 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 		const mark = isSecret === undefined ? {} : { isSecret };
 		const value = { key: name, bytes: new TextEncoder().encode(text), flags, index: base?.index ?? 0, ...mark };
 		if (await saveKey(value, note)) {
-			saved();
+			// The user can have closed the dialog during a slow write, and typed more.
+			if (latest().text === text) saved();
 			await reportWrite(`${name} was saved.`, value);
 		} else {
 			notify("Nothing was saved, because someone else changed the key first. Their change appears above the editor.");

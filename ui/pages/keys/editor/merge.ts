@@ -1,42 +1,28 @@
-import { diffLists, type Hunk } from "../../../components/compare.ts";
-
-/** Splits a text into words, numbers and individual other characters, so that changes within one line can be merged. */
-function splitPieces(text: string): readonly string[] {
-	return text.match(/[\p{L}\p{N}_]+|./gsu) ?? [];
-}
+import { splitLines } from "../../../components/changed-lines.ts";
+import { diffLists } from "../../../components/compare.ts";
 
 /**
- * Performs a three-way merge of the changes that two people made to the text `base`. Returns undefined if they changed
- * the same part, or adjacent parts, in different ways.
+ * Merges the whole lines that two people have changed in the text `base`, so that each line of the result is one that
+ * somebody has typed. Returns undefined if they have changed the same or neighbouring lines in different ways.
  */
 export function merge(base: string, mine: string, theirs: string): string | undefined {
-	const pieces = splitPieces(base);
-	const myPieces = splitPieces(mine);
-	const theirPieces = splitPieces(theirs);
+	const lines = splitLines(base);
+	const changes = [mine, theirs]
+		.map(splitLines)
+		.flatMap((changed) =>
+			diffLists(lines, changed).map((hunk) => ({ ...hunk, text: changed.slice(hunk.newFrom, hunk.newTo).join("") })),
+		)
+		.sort((a, b) => a.from - b.from);
 
-	const changes = [
-		...diffLists(pieces, myPieces).map((hunk) => ({ ...hunk, text: insertedText(myPieces, hunk) })),
-		...diffLists(pieces, theirPieces).map((hunk) => ({ ...hunk, text: insertedText(theirPieces, hunk) })),
-	].toSorted((a, b) => a.from - b.from || a.to - b.to);
-
-	const merged: string[] = [];
-	let position = 0;
+	let merged = "";
 	let last: (typeof changes)[number] | undefined;
 	for (const change of changes) {
-		const { from, to, text } = change;
-		// If both people made the same change, apply it only once.
-		const isDuplicate = last !== undefined && last.from === from && last.to === to && last.text === text;
-		if (isDuplicate) continue;
-		if (last !== undefined && from <= last.to) return undefined;
+		// A change that both have made applies once.
+		if (last?.from === change.from && last.to === change.to && last.text === change.text) continue;
+		if (last !== undefined && change.from <= last.to) return undefined;
 
-		merged.push(...pieces.slice(position, from), text);
-		position = to;
+		merged += lines.slice(last?.to, change.from).join("") + change.text;
 		last = change;
 	}
-
-	return [...merged, ...pieces.slice(position)].join("");
-}
-
-function insertedText(pieces: readonly string[], { newFrom, newTo }: Hunk): string {
-	return pieces.slice(newFrom, newTo).join("");
+	return merged + lines.slice(last?.to).join("");
 }

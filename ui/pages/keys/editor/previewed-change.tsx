@@ -1,8 +1,8 @@
 import { type BulkOptions, type BulkResult, undoChange } from "../../../api/keys.ts";
-import { StatusError } from "../../../api/request.ts";
+import { isUnanswered, StatusError } from "../../../api/request.ts";
 import { type Action, confirmAction } from "../../../components/action.tsx";
 import { notify } from "../../../components/notices.tsx";
-import { listNames, pluralize } from "../../../words.ts";
+import { listNames, pluralize, showBlanks } from "../../../words.ts";
 import { refreshTree } from "../tree.tsx";
 import { Author } from "./author.tsx";
 
@@ -32,12 +32,18 @@ export async function previewChange(change: Change, isRepeated = false): Promise
 	const preview = await send({ dry: true, overwrite: true });
 	const { ID: id, UndoObstacle: obstacle } = preview.Preview ?? {};
 
+	let isInDoubt = false;
 	const run = async () => {
 		try {
 			const result = await send({ overwrite: preview.Changed.length > 0, preview: id });
 			change.onDone?.();
 			reportChange(result, obstacle === undefined, change);
 		} catch (error) {
+			if (isInDoubt && !isUnanswered(error))
+				throw new Error(
+					"The keys have changed, probably by the attempt that got no response. Close this dialog to see them.",
+				);
+			isInDoubt ||= isUnanswered(error);
 			if (!(error instanceof StatusError) || error.status !== 412) throw error;
 			await previewChange(change, /* isRepeated */ true);
 		}
@@ -83,7 +89,7 @@ function listEffects({ New: created, Changed: changed, Equal: equal, Deleted: de
 				{verb} {pluralize(names.length, "key")}
 				<span class="quiet">
 					{" "}
-					{names.slice(0, listedNamesMax).join(", ")}
+					{names.slice(0, listedNamesMax).map(showBlanks).join(", ")}
 					{names.length > listedNamesMax && " …"}
 				</span>
 			</li>
