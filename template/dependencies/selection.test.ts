@@ -50,7 +50,7 @@ it.each([
 	["a filter", serviceDependency("web where Service.Port == 80")],
 	["a prepared query", preparedQueryDependency("web")],
 ])("%s has its instances although the token may not see the others", async (_, dependency) => {
-	const entries = [{ Node: { Node: "n1" }, Service: { ID: "web", Service: "web", Port: 80 }, Checks: [] }];
+	const entries = [{ Node: { Node: "n1" }, Service: { ID: "web", Service: "web", Port: 80, Weights: {} }, Checks: [] }];
 	const service = async (_name: string, { filter = "not" }) =>
 		filter.startsWith("not") ? Promise.reject(new DiscoError("READ_DENIED", "")) : { value: entries, index: 1 };
 	const execute = async () => ({ value: { Service: "web", Nodes: entries } });

@@ -71,7 +71,7 @@ export function Segments({ name, label, options }: ChoiceProps) {
 	);
 }
 
-/** Shows each of these query parameters that is set, for filters whose control is hidden. A click removes the filter. */
+/** Shows each of these query parameters that is set, for filters whose control is hidden. A click removes it. */
 export function ActiveFilters({ names }: { readonly names: readonly string[] }) {
 	return (
 		<>

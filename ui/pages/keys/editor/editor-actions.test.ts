@@ -62,14 +62,6 @@ const writes: [string, () => Promise<void>, object[], string][] = [
 	["restoring a deleted key", restore(null), [], "PUT /v1/kv/a 0"],
 	["uploading a value", upload(current), [], "PUT /v1/kv/a 7"],
 	["uploading a new key", upload(null), [], "PUT /v1/kv/a 0"],
-	["undoing a change", undo, [revision(3), revision(7)], "PUT /v1/kv/a 7"],
-	[
-		"undoing a key's creation",
-		() => actions.confirmUndo({ ...current, createdAt: 7 }),
-		[revision(7)],
-		"DELETE /v1/kv/a 7",
-	],
-	["undoing a second creation", undo, [revision(3, true), revision(7)], "DELETE /v1/kv/a 7"],
 ];
 
 test.each(writes)("%s writes only over the value that the user saw, and reports it", async (_, open, history, sent) => {
@@ -88,6 +80,20 @@ test.each(writes)("%s fails, and reports no success, if the agent refuses the wr
 
 	await expect(dialog().run("")).rejects.toThrow("someone else changed the key");
 	expect(notice()).toBe("");
+});
+
+test("undo reverts the whole change that its preview has shown, and the page learns of that", async () => {
+	const changes = { ...noChanges, Deleted: ["a"], Preview: { ID: "7-1" } };
+	const requests = stubAgent(({ method }) => (method === "GET" ? [revision(3, true), revision(7)] : changes));
+	const page = watchPage();
+	await undo();
+	await dialog().run("");
+
+	expect(requests.slice(1).map(({ url }) => url.pathname + url.search)).toEqual([
+		"/v1/disco/kv-undo?index=7&dry=",
+		"/v1/disco/kv-undo?index=7&preview=7-1",
+	]);
+	expect([page.refreshes(), notice()]).toEqual([1, "1 key deleted."]);
 });
 
 test.each([[[]], [[revision(7)]]])("undo does not delete a key whose history was trimmed to %j", async (history) => {
@@ -319,13 +325,9 @@ test("an upload keeps the key's flags", async () => {
 	expect(requests[0]?.url.searchParams.get("flags")).toBe("42");
 });
 
-test("the page learns of a restored value, and of an undone change", async () => {
-	agentThatAnswers(true, [revision(3), revision(7)]);
-	const [onRestored, page] = [vi.fn(), watchPage()];
-	await undo();
-	await dialog().run("");
-	expect(page.refreshes()).toBe(1);
-
+test("the page learns of a restored value", async () => {
+	agentThatAnswers(true);
+	const onRestored = vi.fn();
 	actions.confirmRestore({ Key: "a", bytes, flags: "0" } as Revision, current, onRestored);
 	await dialog().run("");
 	expect(onRestored).toHaveBeenCalledOnce();
