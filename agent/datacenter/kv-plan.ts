@@ -55,6 +55,7 @@ class PlanBuilder {
 	/** The records that the change overwrites or deletes, which an undo would have to write again. */
 	readonly #replaced: KvRecord[] = [];
 	readonly #locked: string[] = [];
+	#erasesHistory = false;
 
 	constructor({ store, secrets, entryBytesMax }: Source, { permissions }: KvChangeOptions) {
 		this.#store = store;
@@ -67,7 +68,8 @@ class PlanBuilder {
 		this.#seen.push(record);
 	}
 
-	write(key: string, { value, flags, secret }: Content): void {
+	/** A key that becomes a secret loses its plain values. Only a write that `mayErase` them may change its value too. */
+	write(key: string, { value, flags, secret }: Content, mayErase = false): void {
 		this.#permissions?.requireWrite(key);
 		const before = this.#store.kvGet(key).value;
 		const index = before?.modifyIndex ?? 0;
@@ -79,6 +81,12 @@ class PlanBuilder {
 			this.equal.push(key);
 			this.#addOperation({ verb: "check-index", key, index });
 			return;
+		}
+
+		if (secret && before !== undefined && !before.secret) {
+			if (!mayErase && !sameBytes(before.value, value))
+				throw invalid(`a secret would erase the value and the history of ${key}; first mark that key, or delete it`);
+			this.#erasesHistory = true;
 		}
 
 		if (before === undefined) this.created.push(key);
@@ -133,7 +141,7 @@ class PlanBuilder {
 		const isKept =
 			this.created.every((key) => this.#store.kvRevisionsMax(key) >= 1) &&
 			this.#replaced.every(({ key }) => this.#store.kvRevisionsMax(key) >= 2);
-		return isKept ? undefined : "history";
+		return isKept && !this.#erasesHistory ? undefined : "history";
 	}
 
 	/** Returns whether one change can have an operation for each of the keys, together with the records' values. */
@@ -173,7 +181,7 @@ export function planChange(server: Source, change: KvChange, options: KvChangeOp
 		case "copy":
 			return planCopy(server, change, { plan, permissions });
 		case "import":
-			for (const entry of lastEntryPerKey(change.entries)) plan.write(entry.key, entry);
+			for (const entry of lastEntryPerKey(change.entries)) plan.write(entry.key, entry, /* mayErase */ true);
 			return plan.build();
 		case "delete":
 			for (const name of removeRedundantNames(change.names)) {

@@ -126,10 +126,40 @@ describe("the mark", () => {
 		const input = { name: "", node: "n1", behavior: "", lockDelayMs: 0, ttl: "", nodeChecks: [], serviceChecks: [] };
 		const session = await endpoints.session.create(input, write);
 		await kv.write({ operation: "lock", key: "pw", value: bytes("by-lock"), flags: 0n, session }, write);
+		for (const verb of ["unlock", "lock"] as const)
+			await kv.write({ operation: verb, key: "pw", value: bytes(""), flags: 0n, session }, write);
 		await endpoints.session.destroy(session, write);
 
 		expect(await get("pw")).toBe("*by-lock");
 		expect(["by-txn", "by-cas", "by-lock"].filter(hasLogged)).toEqual([]);
+	});
+
+	it("does not erase another plain value through a copy", async () => {
+		const { kv, put, get, change } = await start();
+		await put("staging", password, true);
+		await put("prod", "other");
+		const copy = {
+			kind: "copy",
+			from: "staging",
+			to: "prod",
+			isPrefix: false,
+			isMove: false,
+			overwrites: true,
+		} as const;
+		await expect(change(copy)).rejects.toThrow("would erase");
+		expect(await get("prod")).toBe("other");
+
+		await put("prod", password);
+		expect((await kv.change(copy, { ...write, isDryRun: true })).preview?.undoObstacle).toBe("history");
+	});
+
+	it("is not lost when an older command restores a deleted secret from the masked history", async () => {
+		const { kv, put, get } = await start();
+		await put("pw", password, true);
+		await kv.write({ operation: "delete", key: "pw" }, write);
+		const restored = kv.write({ operation: "cas", key: "pw", value: bytes(""), flags: 0n, index: 0 }, write);
+		await expect(restored).rejects.toMatchObject({ code: "KV_SECRET_REFUSED" });
+		expect(await get("pw")).toBeUndefined();
 	});
 
 	it("sticks through a copy, a move, an import, an undo and a rollback", async () => {

@@ -46,6 +46,7 @@ export class KvSecrets {
 	 * Fails with `KV_SECRET_REFUSED` or `SERVERS_OUTDATED`.
 	 */
 	seal(command: Command): Command {
+		if (command.kind === "kv") this.#refuseEmptyRollback(command.write);
 		if (!this.#deps.store.kvHasSecrets("") && !changesMark(command)) return command;
 
 		if (command.kind === "txn") return { ...command, operations: this.#sealOperations(command.operations) };
@@ -55,6 +56,14 @@ export class KvSecrets {
 		const { secret: _, ...unmarked } = write;
 		const sealed = this.#sealContent(write, write.operation, this.#deps.store.kvIsSecret(write.key));
 		return { ...command, write: { ...unmarked, ...sealed } };
+	}
+
+	/** A command that does not know about secrets takes a masked revision for an empty value, and would restore that. */
+	#refuseEmptyRollback(write: (Command & { kind: "kv" })["write"]): void {
+		if (write.operation !== "cas" || write.value.length > 0 || write.secret !== undefined) return;
+
+		const revisions = this.#deps.store.kvHistory(write.key).value;
+		if (revisions.findLast(({ value }) => value !== undefined)?.secret) throw emptyingError(write.key);
 	}
 
 	#sealOperations(operations: readonly TxnOperation[]): readonly TxnOperation[] {
@@ -89,11 +98,11 @@ export class KvSecrets {
 		if (stored && current && sameBytes(current.value, value)) return { value: stored.value, secret: true };
 
 		// A program that does not know about secrets takes a masked value for an empty one, and may write it back.
-		if (secret === undefined && value.length === 0 && (verb === "set" || verb === "cas"))
-			throw new DiscoError(
-				"KV_SECRET_REFUSED",
-				`key ${key} is a secret, which an ordinary write cannot empty; delete the key instead`,
-			);
+		if (secret === undefined && value.length === 0) {
+			// A lock is usually acquired and released without a value.
+			if (stored?.secret && (verb === "lock" || verb === "unlock")) return { value: stored.value, secret: true };
+			throw emptyingError(key);
+		}
 
 		const options = { key: keys.forSealing(), nonce: random.bytes(nonceBytes), additionalData };
 		if (!isSecret) requireDataFormat(pool, secretsFormat, "a secret key");
@@ -187,6 +196,13 @@ export function maskSecret<Item extends KvRecord | KvRevision>(item: Item): Item
 export function changesMark(command: Command): boolean {
 	if (command.kind === "kv") return "value" in command.write && command.write.secret !== undefined;
 	return command.kind === "txn" && command.operations.some((each) => each.kind === "kv" && each.secret !== undefined);
+}
+
+function emptyingError(key: string): DiscoError {
+	return new DiscoError(
+		"KV_SECRET_REFUSED",
+		`key ${key} is a secret, which an ordinary write cannot empty; delete the key instead`,
+	);
 }
 
 export function unreadableError(key: string): DiscoError {

@@ -14,6 +14,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { createFirstServerIdentity, requireNewServer } from "./first-server.ts";
 import {
+	describeLostSecrets,
 	type PreviousCluster,
 	readBackup,
 	readPreviousCluster,
@@ -29,7 +30,10 @@ export const restoreFlags = {
 		usage: "With -restore: a lost server's cluster/identity.json, which lets the existing clients rejoin automatically",
 		placeholder: "file",
 	},
-	force: { kind: "bool", usage: "With -restore-identity: continue even if a previous server can be reached" },
+	force: {
+		kind: "bool",
+		usage: "With -restore-identity: continue even if a previous server can be reached, or secrets are lost",
+	},
 } as const;
 
 /**
@@ -64,6 +68,10 @@ export async function beginCluster(
 	const keepsAgents = previous !== undefined;
 	if (keepsAgents) requireUnusedNodeName(config.nodeName, snapshot);
 	if (keepsAgents && values.force !== true) await requireLostServers(previous);
+
+	const lostSecrets = keepsAgents && values.force !== true ? describeLostSecrets(snapshot, previous) : undefined;
+	if (lostSecrets !== undefined)
+		throw new DiscoError("IDENTITY_INVALID", `${lostSecrets}. To restore without them, use -force`);
 
 	const identity = existing ?? newCluster(config, routes, previous, { isRestoring: true });
 	if (existing === undefined) await writeIdentity(dataDir, identity);

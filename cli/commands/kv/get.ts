@@ -49,8 +49,11 @@ export const kvGet = simpleCommand({
 			}
 
 			if (values.recurse === true) {
-				const listed = await client.kv.list(key, { ...read, mask: true });
+				const masks = !isCompatible(io);
+				const listed = await client.kv.list(key, { ...read, mask: masks });
 				await reportMissingKeys(listed);
+				if (masks && listed.value.some(({ Secret }) => Secret))
+					io.stderr("Warning: secrets are masked; use disco kv get KEY, or disco kv export -secrets=include\n");
 
 				const entries = listed.value;
 				if (json) io.stdout(jsonText(entries));
@@ -59,7 +62,7 @@ export const kvGet = simpleCommand({
 						printValue(
 							io.stdout,
 							formatListLabel(pair, index, isDetailed),
-							pair.Secret ? maskedValue : printableValue(pair),
+							pair.Secret && masks ? maskedValue : printableValue(pair),
 						);
 					});
 				}
