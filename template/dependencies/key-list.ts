@@ -5,6 +5,7 @@ import { bytesToText } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 import type { KeyPairRecord } from "./records.ts";
+import { secretTexts } from "./secret-texts.ts";
 
 const grammar = buildGrammar(argumentSyntax.key, argumentSyntax.query, argumentSyntax.datacenter);
 
@@ -43,7 +44,7 @@ function createKeyListDependency(
 			const fetched = toFetched(response, toValue(records));
 
 			const isSecret = (_: unknown, at: number) => response.value[at]?.Secret === true;
-			const texts = records.filter(isSecret).map(({ Value }) => Value);
+			const texts = records.filter(isSecret).flatMap(({ Value }) => secretTexts(Value));
 			if (texts.length === 0) return fetched;
 
 			const masked = records.map((record, at) => (isSecret(record, at) ? { ...record, Value: redacted } : record));

@@ -3,6 +3,7 @@ import { redacted } from "../../lib/secrets/redactor.ts";
 import { bytesToText } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
+import { secretTexts } from "./secret-texts.ts";
 
 const grammar = buildGrammar(argumentSyntax.key, argumentSyntax.query, argumentSyntax.datacenter);
 
@@ -35,7 +36,7 @@ function createKeyDependency(kind: "kv.block" | "kv.get", text: string, valueIfM
 
 			const value = bytesToText(kvBytes(response.value));
 			const fetched = toFetched(response, value);
-			return response.value.Secret ? { ...fetched, secrets: { texts: [value], masked: redacted } } : fetched;
+			return response.value.Secret ? { ...fetched, secrets: { texts: secretTexts(value), masked: redacted } } : fetched;
 		},
 	};
 }

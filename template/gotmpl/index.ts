@@ -1,6 +1,7 @@
 /** Implements Go's text/template language: parse a template once, then execute it many times. Synchronous and pure. */
 export { elementAt, goLength, mapEntries, sortedEntries } from "./access.ts";
 export { describeParameters, typeAdvice } from "./advice.ts";
+export { findSwappedArguments, rejectSwappedSearches } from "./argument-order.ts";
 export { builtins } from "./builtins.ts";
 export { byteLength, bytesOfText, bytesToText, toWellFormed } from "./bytes.ts";
 export { Advice, EmptyList, type Place, TemplateError, type TemplateErrorDetails, UnknownField } from "./error.ts";

@@ -1,4 +1,5 @@
 import { nearest } from "../../lib/text/nearest.ts";
+import { findSwappedArguments } from "./argument-order.ts";
 import { parseError } from "./error.ts";
 import { quote } from "./format/quote.ts";
 import { createLexer } from "./lex.ts";
@@ -25,7 +26,7 @@ export type ParserOptions = {
 	readonly left: string;
 	readonly right: string;
 	readonly isFunction: (name: string) => boolean;
-	/** Whether a missing `end` is reported at its block. Go reports it at the end of the text. */
+	/** Whether a missing `end` is reported at its block instead of the text's end, and swapped arguments are refused. */
 	readonly isStrict?: boolean | undefined;
 };
 
@@ -390,9 +391,18 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 		if (i > 0 && first !== undefined && plainValueKinds.has(first.kind)) {
 			fail(parser, `non executable command in pipeline stage ${i + 1}`);
 		}
+		// A later stage gets its last argument from the pipe.
+		if (i === 0 && parser.isStrict) checkArgumentOrder(parser, command);
 	});
 
 	return { kind: "pipe", at, variables, isAssignment, commands: trimmed(commands) };
+}
+
+function checkArgumentOrder(parser: Parser, { at, words: [callee, ...operands] }: Command): void {
+	if (callee?.kind !== "identifier") return;
+	const literals = operands.map((operand) => (operand.kind === "string" ? operand.value : undefined));
+	const advice = findSwappedArguments(callee.name, literals);
+	if (advice !== undefined) failAtAction(parser, "the arguments are in the wrong order", advice, at);
 }
 
 /**

@@ -16,7 +16,12 @@ const habits: readonly (readonly [RegExp, string])[] = [
 	[/^~?!/, handlebars("write a comment as {{/* text */}}")],
 	[/^~?>/, handlebars('include a partial with {{ template "name" . }}')],
 	[/^~|~$/, handlebars("trim white space with {{- and -}}")],
-	[/^\{/, "put a space between a brace of the file and the two that begin an action"],
+	[/^\{/, "put a space between a brace of the file and the two that begin an action, and trim it with { {{- .Name }}"],
+	[/^\s*""\s*:|\}\s*,\s*\{/, 'two braces begin an action; to print them, write {{ "{{" }}'],
+	[
+		/@(?:first|last|index|key)\b|\b(?:for)?loop\.\w/,
+		"name the position, as in range $i, $s := ..., and put {{ if $i }},{{ end }} before each element to separate them",
+	],
 	[/^-?\s*\/\*/, "write a comment as {{/* text */}} or {{- /* text */ -}}, with exactly these spaces"],
 	[/^-[^\s\d]|[^\s]-$/, "put a space between the dash and the action, as in {{- .Name -}}"],
 	[/[“”‘’]/, "replace the typographic quotes with straight double quotes"],
@@ -55,6 +60,10 @@ export function findSyntaxAdvice(text: string, offset: number, left: string, rig
 		const hasSwallowed = line.split(left, 1)[0]?.includes(right) === true;
 		return hasSwallowed ? "a string has no closing quote" : `the action is not closed; add ${right}`;
 	}
+
+	// The second quote has ended the string, so the inner text stands between two strings.
+	if (/""(?:[\w/^][^"]*)?""/.test(code))
+		return 'a double quote ends the string; put a text that contains quotes in backticks, as in `a == "b"`';
 
 	const openCount = code.split("(").length - code.split(")").length;
 	if (openCount !== 0) return `${openCount > 0 ? "a closing" : "an opening"} parenthesis is missing`;

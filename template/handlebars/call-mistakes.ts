@@ -5,8 +5,8 @@
 // nothing. We therefore follow the Go type of the context through the blocks, and report a name only where no data can
 // provide it. This happens when the template is loaded, so that a change of the data never brings up a new error.
 
-import { type GoFunction, type GoType, stringType } from "../gotmpl/index.ts";
-import { blockOnlyHelpers, describeMissingHash, type Mistake } from "./syntax-mistakes.ts";
+import { findSwappedArguments, type GoFunction, type GoType, stringType } from "../gotmpl/index.ts";
+import { blockOnlyHelpers, dataVariables, describeMissingHash, type Mistake } from "./syntax-mistakes.ts";
 
 /** A mistake in the template itself, or in the file of `partial`. */
 export interface CallMistake extends Mistake {
@@ -162,7 +162,13 @@ class Finder {
 		}
 	}
 
-	#visitArguments({ params = [], hash }: Call, scope: Scope): void {
+	#visitArguments(call: Call, scope: Scope): void {
+		const { path, params = [], hash } = call;
+		const literals = params.map((each) => (each.type === "StringLiteral" ? literalText(each) : undefined));
+		const advice = findSwappedArguments(bareName(path, scope) ?? "", literals);
+		if (advice !== undefined)
+			this.errors.push(mistakeAt(call, scope, `the arguments are in the wrong order; ${advice}`));
+
 		for (const argument of [...params, ...(hash?.pairs ?? []).map(({ value }) => value)]) {
 			if (argument.type === "SubExpression") this.#visitArguments(argument, scope);
 			else this.#checkArgument(argument, scope);
@@ -172,11 +178,16 @@ class Finder {
 	#checkArgument(argument: hbs.AST.Expression, scope: Scope): void {
 		const name = bareName(argument, scope) ?? "";
 		const type = this.#functions.get(name)?.type;
+		const { context } = scope;
+		if (dataVariables.includes(name) && context?.kind !== "inherited" && !mayMeanField(context, name)) {
+			const asCall = type === undefined ? "" : ` Otherwise, ${describeMissingCall(name, `${name} ...`)}`;
+			this.errors.push(mistakeAt(argument, scope, `the field ${name} does not exist; did you mean @${name}?${asCall}`));
+			return;
+		}
 		if (type === undefined) return;
 
 		const needsArguments = type.parameters.length > (type.variadic ? 1 : 0);
 		const mistake = mistakeAt(argument, scope, describeMissingCall(name, needsArguments ? `${name} ...` : name));
-		const { context } = scope;
 		if (context?.kind !== "inherited") {
 			if (!mayMeanField(context, name)) this.errors.push(mistake);
 		} else if (listings.has(name)) {

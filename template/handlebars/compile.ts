@@ -170,12 +170,23 @@ function describeError(error: unknown, text: string): Mistake {
 	const [, excerpt, marker = ""] = /^(?:Parse|Lexical) error.*\n(.*)\n(-*)\^/.exec(message) ?? [];
 	if (excerpt === undefined) return { line, reason: message.replace(/\s*\n\s*/g, " ") };
 
+	const column = findColumn(text, line, excerpt.slice(0, marker.length), excerpt.slice(marker.length));
+
 	// The excerpt can begin in the middle of a value for Vault, which could then not be masked.
-	if (mayWriteToVault(text)) return { line, reason: "a tag in this line is not valid" };
+	if (mayWriteToVault(text)) return { line, column, reason: "a tag in this line is not valid" };
 
 	const rest = excerpt.slice(marker.length).trimStart();
 	const unexpected = rest === "" ? "end of the template" : JSON.stringify(rest);
-	return { line, reason: `unexpected ${unexpected} after ${JSON.stringify(excerpt.slice(0, marker.length))}` };
+	return { line, column, reason: `unexpected ${unexpected} after ${JSON.stringify(excerpt.slice(0, marker.length))}` };
+}
+
+/** Finds the place between the two halves of the parser's excerpt, which is shortened and has no line breaks. */
+function findColumn(text: string, line: number, before: string, after: string): number | undefined {
+	const lines = text.split("\n");
+	const lineStart = lines.slice(0, line - 1).join("").length;
+	const accepted = before.replace(/^\.{3}/, "");
+	const found = lines.join("").indexOf(accepted + after.replace(/\.{3}$/, ""), lineStart - accepted.length);
+	return found === -1 ? undefined : found + accepted.length - lineStart;
 }
 
 /** Returns the column of a Handlebars error, if it has one. */

@@ -3,7 +3,7 @@ import Handlebars from "handlebars";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, preloadFunctions } from "../functions/index.ts";
-import { builtins, strictPrintf } from "../gotmpl/index.ts";
+import { builtins, rejectSwappedSearches, strictPrintf } from "../gotmpl/index.ts";
 import { readPartials } from "../render/partials.ts";
 import { createRecorder, type RenderingDependencies } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
@@ -66,6 +66,7 @@ export async function loadHandlebarsTemplate(
 	const goFunctions = createFunctions(recorder.context, config.functionDenylist);
 	const functions = new Map([...builtins, ...goFunctions, ["printf", strictPrintf]]);
 	for (const shadowedName of shadowedFunctions) functions.delete(shadowedName);
+	rejectSwappedSearches(functions);
 
 	const budget: LoopBudget = { iterationsLeft: iterationsMax };
 	const textOf = (partial: string | null | undefined) => (partial ? (partials[partial] ?? "") : text);

@@ -5,12 +5,13 @@ import Handlebars from "handlebars";
 import { Advice, UnknownField } from "../gotmpl/index.ts";
 import { type Location, PlacedError } from "./placed-error.ts";
 import { isNoData, recordFields } from "./plain.ts";
+import { dataVariables } from "./syntax-mistakes.ts";
 
 /** The helpers whose arguments may be empty on purpose. */
 const testingHelpers: ReadonlySet<string> = new Set(["if", "unless", "with", "each", "and", "or", "not", "eq", "ne"]);
 
 /** The names after `@`. Each exists only in some blocks, which a partial cannot know. */
-const dataNames = ["index", "key", "first", "last", "root", "level", "partial-block", "_parent"];
+const dataNames = [...dataVariables, "level", "partial-block", "_parent"];
 
 /** Checks what a template and its partials read and print. */
 export class Strictness {
@@ -71,6 +72,11 @@ export class Strictness {
 		const isInPartial = this.#inPartial.has(location);
 		if (isInPartial && this.#isOptionalParameter(name, fields ?? [])) return;
 
+		const isPrinted = this.#printed.has(location);
+		const hasNoSuchField = fields !== undefined || isNoData(parent) || (isPrinted && typeof parent !== "object");
+		if (hasNoSuchField && dataVariables.includes(name) && !hasInOtherCase(fields ?? [], name))
+			fail(new Advice(`did you mean @${name}?`));
+
 		if (fields !== undefined || isNoData(parent)) {
 			const cause = fields === undefined ? new Advice(describeNoData(name)) : new UnknownField(name, fields);
 			if (!hasInOtherCase(fields ?? [], name)) cause.cause = this.#findOtherMeaning(name, location);
@@ -78,7 +84,7 @@ export class Strictness {
 		}
 
 		// Elements from JSON or YAML can be of mixed types, so a template may test them for a field.
-		if (!this.#printed.has(location) || /^\d+$/.test(name)) return;
+		if (!isPrinted || /^\d+$/.test(name)) return;
 		if (Array.isArray(parent))
 			fail(new Advice("this is a list, so loop over it with {{#each}}, or take one element with (index LIST 0)"));
 		if (typeof parent !== "object")

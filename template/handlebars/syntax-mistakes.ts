@@ -16,10 +16,15 @@ interface Tag {
 	readonly name: string;
 	/** The text between the braces, in which each string and each `[literal name]` is replaced by `_`. */
 	readonly code: string;
+	/** Whether the tag has a text that touches a string on each side, as `b` does in `"a == "b""`. */
+	readonly hasNestedQuotes: boolean;
 }
 
 /** The built-in helpers that work only as blocks. */
 export const blockOnlyHelpers: ReadonlySet<string> = new Set(["each", "if", "unless", "with"]);
+
+/** The names after `@` that templates commonly use. */
+export const dataVariables: readonly string[] = ["index", "key", "first", "last", "root"];
 
 /** Matches an escaped `{{`, a raw block, a comment, or the start of a tag. Only the last has group 1. */
 const tagStarts =
@@ -44,8 +49,13 @@ const goConstructs: readonly (readonly [RegExp, string])[] = [
 
 /** Pairs the habits from other languages with the way to write them. */
 const otherHabits: readonly (readonly [RegExp, string])[] = [
+	[/^\s*_\s*:/, "two braces begin a tag; to print them, write \\{{"],
+	[/[`“”‘’]/, "put a string in straight quotes, either double or single"],
 	[/[=!]=|\s[<>]=?\s/, "compare with eq, ne, lt, le, gt or ge before the values, as in {{#if (eq Port 80)}}"],
-	[/&&|\|\||\s!\w/, "combine conditions with and, or and not before the values, as in {{#if (and Tags (eq Port 80))}}"],
+	[
+		/&&|\|\||\s![\w@(]/,
+		"combine conditions with and, or and not before the values, as in {{#if (and Tags (eq Port 80))}}",
+	],
 	[/^\s*(?:elif|elsif|elseif)\s/, "write {{else if ...}}"],
 	[/^#\s*(?:for|foreach|range)\s/, 'write a loop as {{#each (service "web") as |instance|}} ... {{/each}}'],
 	[/\w\.Contains\s/, 'Handlebars has no methods; write (contains "blue" Tags)'],
@@ -56,7 +66,13 @@ const otherHabits: readonly (readonly [RegExp, string])[] = [
 		"calculate with add, subtract, multiply and divide, as in {{add Port 1}}, and join strings with print",
 	],
 	[/(?<!^#?\s*(?:each|if|unless|with))\w\(/, 'put the name inside the parentheses of a call, as in (service "web")'],
+	[/^(?!.*(?::=|\|)).*,/, "separate arguments with spaces, not commas"],
 ];
+
+const braceAfterTag =
+	"this } is read as a part of the tag before it; put a space before it, which ~ can trim, as in {{Port~}} }";
+const braceBeforeTag =
+	"a tag is not closed; add }}}, or if this { belongs to the file, put a space after it, which ~ can trim, as in { {{~Port}}";
 
 /** Returns the first mistake in a text that Handlebars has rejected, or undefined if it is not a common one. */
 export function findSyntaxMistake(text: string): Mistake | undefined {
@@ -112,7 +128,10 @@ function goSyntax(advice: string): string {
 	return `this is Go's template syntax, but the template is read as Handlebars; ${advice}, or name the file .ctmpl`;
 }
 
-function findMistakeInTag({ marker, name, code }: Tag): string | undefined {
+function findMistakeInTag({ marker, name, code, hasNestedQuotes }: Tag): string | undefined {
+	if (hasNestedQuotes)
+		return `a quote ends the string; put a text that contains double quotes in single quotes, as in 'a == "b"'`;
+
 	const withoutBlockParameters = code.replace(/\bas\s+\|[^|]*\|?/, "");
 	const hasArguments = /\S\s+\S/.test(code);
 	if (marker === "" && blockOnlyHelpers.has(name) && hasArguments) return describeMissingHash(name);
@@ -154,9 +173,21 @@ function* readTags(text: string): Generator<Tag | Mistake> {
 			return;
 		}
 
+		// Handlebars reads as many closing braces as it can, except after `~` and in `{{else}}`.
+		const afterTag = end + (isTriple ? 3 : 2);
+		if (text.startsWith(isTriple ? "}}}}" : "}}}", end) && !/~$|^\s*(?:else|\^)\s*$/.test(content)) {
+			const tagLines = text.slice(match.index, afterTag).split("\n");
+			const braceColumn = (tagLines.length > 1 ? 0 : column) + (tagLines.at(-1)?.length ?? 0);
+			yield { line: line + tagLines.length - 1, column: braceColumn, reason: braceAfterTag };
+			return;
+		}
+
+		const hasNestedQuotes = /""[\w/^][^"=]*""/.test(
+			content.replace(literals, (each) => (each[0] === "[" ? "_" : '""')),
+		);
 		const code = content.replace(literals, "_").replace(/~$/, "");
 		const [, marker = "", name = ""] = /^([#^/]?)[*>]?\s*([^\s~]*)/.exec(content) ?? [];
-		yield { line, column, marker, name, code };
+		yield { line, column, marker, name, code, hasNestedQuotes };
 		starts.lastIndex = end;
 	}
 }
@@ -171,6 +202,7 @@ function explainUnclosedTag(rest: string, isTriple: boolean): string {
 	const [, content] = /^(.*?)\}\}/.exec(firstLine) ?? [];
 	const hasUnpairedQuote = content !== undefined && /^[^{]*["']/.test(content.replace(literals, "_"));
 	if (hasUnpairedQuote) return "a string has no closing quote";
+	if (isTriple && content !== undefined && !content.includes("{{")) return braceBeforeTag;
 
 	return `a tag is not closed; add ${isTriple ? "}}}" : "}}"}, or write \\{{ to print the braces`;
 }

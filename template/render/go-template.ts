@@ -1,7 +1,7 @@
 import { DiscoError, type ErrorCode, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, isPure, isReadFunction, preloadFunctions } from "../functions/index.ts";
-import { type Budget, newBudget, parse, type Source, strictPrintf } from "../gotmpl/index.ts";
+import { type Budget, newBudget, parse, rejectSwappedSearches, type Source, strictPrintf } from "../gotmpl/index.ts";
 import { collectAdvice } from "./error-advice.ts";
 import { type Partial, readPartials } from "./partials.ts";
 import { createRecorder, type RenderingDependencies } from "./recorder.ts";
@@ -41,7 +41,10 @@ export async function loadGoTemplate(
 		},
 	});
 	const functions = createFunctions(recorder.context, config.functionDenylist);
-	if (!deps.compat) functions.set("printf", strictPrintf);
+	if (!deps.compat) {
+		functions.set("printf", strictPrintf);
+		rejectSwappedSearches(functions);
+	}
 	const missingKey = config.errorOnMissingKey ? ("error" as const) : ("zero" as const);
 
 	const { leftDelimiter, rightDelimiter } = config;

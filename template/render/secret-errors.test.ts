@@ -11,7 +11,7 @@ const values: Readonly<Record<string, unknown>> = {
 
 function redact(message: string, used = [key, secret]): string {
 	const error = new Error(message);
-	redactError(error, { used, missing: [], result: { failed: error } }, ({ id }) => ({ value: values[id] }));
+	redactError(error, { used }, ({ id }) => ({ value: values[id] }));
 	return error.message;
 }
 

@@ -6,7 +6,7 @@ import type { Lookup, Rendering } from "../runner/index.ts";
  * well, because one function may have transformed a secret, making it unrecognizable, before another function failed.
  * Returns a function that removes the secrets from further texts.
  */
-export function redactError(error: Error, { used }: Rendering, lookup: Lookup): (text: string) => string {
+export function redactError(error: Error, { used }: Pick<Rendering, "used">, lookup: Lookup): (text: string) => string {
 	const secrets = used.filter((each) => (each.secret ?? lookup(each)?.secrets) !== undefined);
 	if (secrets.length === 0) return (text) => text;
 

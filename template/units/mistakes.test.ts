@@ -89,6 +89,16 @@ describe("a Go template", () => {
 		['{{ key "pool" ‸}\n{{ key "pool" }}', "the action is not closed"],
 		["{{‸#each (services)}}{{/each}}", "this is Handlebars' syntax"],
 		["{{ $name := 1 }}{{ ‸$nme }}", "did you mean $name?"],
+		['{{ service "web where Service.Meta.version == "‸2"" }}', "in backticks"],
+		['{{ parseJSON "{"‸a": 1}" }}', "in backticks"],
+		[inGo('{{ if ‸contains .Tags "blue" }}{{ end }}'), "swap the arguments: contains VALUE LIST"],
+		[inGo('{{ if .Tags | ‸in "blue" }}{{ end }}'), "swap the arguments: in LIST VALUE"],
+		[inGo('{{ ‸replaceAll .ID "-" "_" }}'), 'write replaceAll "-" "_" TEXT'],
+		['{{ range (‸split (key "pool") ",") }}{{ end }}', 'write split "," TEXT'],
+		[inGo("{{‸{ .Port }}}"), "trim it with { {{-"],
+		['{{"a"‸: 1}}', 'write {{ "{{" }}'],
+		["{{1‸,2},{3,4}}", 'write {{ "{{" }}'],
+		[inGo("{{ if not ‸@last }},{{ end }}"), "{{ if $i }},{{ end }}"],
 	])("%j fails with advice", (text, advice) => expectMistake("go", text, advice));
 
 	it.each([
@@ -106,6 +116,9 @@ describe("a Go template", () => {
 			'{{ range service "mixed" | entriesFor "proxy" }}{{ .SafeName }} {{ .HostPort }};{{ end }}',
 			"web-1 [fd00::1]:80;",
 		],
+		['{{ $s := "," }}{{ split $s "a,b" }} {{ "a" | split $s }} {{ "a,b" | replaceAll $s "-" }}', "[a b] [a] a-b"],
+		[inGo('{{ replaceAll "X" .ID "X" }} {{ contains "blue" .Tags }} {{ in "web db" .Name }}'), "\nweb-1 true true\n"],
+		[inGo("{ {{- .Port }}}"), "\n{80}\n"],
 	])("%j is correct", async (contents, text) => expect(await render("go", contents)).toEqual({ text }));
 
 	it("keeps Go's texts with -compat", async () => {
@@ -115,6 +128,8 @@ describe("a Go template", () => {
 			excerpt: [],
 		});
 		expect(await render("go", '{{ .A }} {{ printf "%s" 1 }}', compat)).toEqual({ text: "<no value> %!s(int=1)" });
+		const swapped = inGo('{{ contains .Tags "blue" }} {{ replaceAll .ID "-" "_" }}');
+		expect(await render("go", swapped, compat)).toEqual({ text: "\nfalse _\n" });
 	});
 });
 
@@ -143,6 +158,26 @@ describe("a Handlebars template", () => {
 		['{{#each ‸(key "pool")}}{{/each}}', "each cannot loop over a string"],
 		['{{#with ‸(index (service "db") 0)}}{{/with}}', "because health.service(db|passing) has no results"],
 		["a\n  ‸{{#each (services)}}\n", "{{#each}} is never closed"],
+		[inHandlebars("{id={{ID}},port={{Port}}‸}"), "this } is read as a part of the tag"],
+		[inHandlebars('{"a":{"b":{{{Port}}}‸}}'), "this } is read as a part of the tag"],
+		["{ {{#if 1}}{{ID~}}}{{else}}}{{/if}}‸}", "as in {{Port~}} }"],
+		[inHandlebars("a ‸{{{ID}}={{Port}} }"), "if this { belongs to the file, put a space after it"],
+		["‸{{{#each (services)}}{{/each}} }", "as in { {{~Port}}"],
+		['‸{{"a": 1}}', "to print them, write \\{{"],
+		[inHandlebars("{{#unless ‸first}},{{/unless}}"), "did you mean @first?"],
+		[inHandlebars("{{#each Tags}}{{#unless ‸last}},{{/unless}}{{/each}}"), "did you mean @last?"],
+		[inHandlebars("{{#each Tags}}{{‸last}}{{/each}}"), "did you mean @last?"],
+		[inHandlebars("{{#if ‸index}},{{/if}}"), "did you mean @index?"],
+		[inHandlebars("{{#each ServiceMeta}}{{toJSON ‸key}}{{/each}}"), "did you mean @key?"],
+		[inHandlebars("{{‸root.Name}}"), "did you mean @root?"],
+		[inHandlebars("‸{{#if !@last}},{{/if}}"), "and, or and not"],
+		['‸{{#each (service "web where Service.Meta.version == "2"")}}{{/each}}', "in single quotes"],
+		['‸{{#each (service `web where Service.Meta.version == "2"`)}}{{/each}}', "in straight quotes"],
+		[inHandlebars('‸{{replaceAll "-", "_", ID}}'), "with spaces, not commas"],
+		[inHandlebars('‸{{replaceAll ID "-" "_"}}'), 'write replaceAll "-" "_" TEXT'],
+		[inHandlebars('{{#if ‸(contains Tags "blue")}}{{/if}}'), "contains VALUE LIST"],
+		[inHandlebars('{{#if ‸(in "blue" Tags)}}{{/if}}'), "in LIST VALUE"],
+		[inHandlebars('{{#if ‸(containsAll Tags "blue")}}{{/if}}'), 'write contains "blue" LIST'],
 	])("%j fails with advice", (text, advice) => expectMistake("handlebars", text, advice));
 
 	it.each([
@@ -155,6 +190,9 @@ describe("a Handlebars template", () => {
 		[`${inline('{{or size "-"}}{{@first}}{{toJSON this.services}}')}{{> p}}`, "-null"],
 		['{{#each (ls "users")}}{{@key}}{{/each}}', "0"],
 		['{{#with (parseJSON (key "json"))}}{{a.none}}{{none.b}}{{a.b}}{{/with}}', "1"],
+		[inHandlebars("{ {{~Port~}} } {{{Port}}} {{index}}"), "{80} 80 0\n"],
+		['{{#with (parseJSON (key "json"))}}{{#if first}}x{{/if}}{{last}}{{/with}}', ""],
+		['{{#with "," as |s|}}{{join "-" (split s "a,b")}}{{/with}}', "a-b"],
 	])("%j is correct", async (contents, text) => expect(await render("handlebars", contents)).toEqual({ text }));
 });
 
@@ -186,6 +224,15 @@ it.each([
 	const { message, excerpt } = await render(engine, contents);
 	expect(excerpt).toHaveLength(2);
 	expect(`${message} ${excerpt}`).not.toMatch(/hush/i);
+});
+
+it.each([
+	["{{Port}}}", /^\}b/],
+	["{{Port ; }}", /^; \}\}/],
+])("shows the place of %s in a long line of tags", async (tag, place) => {
+	const { excerpt = [] } = await render("handlebars", `a\n${"{{ID}} ".repeat(50)}${tag}${"b".repeat(200)}`);
+	const [line = "", mark = ""] = excerpt;
+	expect(line.slice(mark.indexOf("^"))).toMatch(place);
 });
 
 it("shows only the part of a long line around the mistake", async () => {
