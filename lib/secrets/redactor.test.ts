@@ -6,3 +6,20 @@ test("the previous value of a secret stays hidden when the current one is read a
 	for (const password of ["first-secret", "second-secret", "second-secret"]) redactor.add("a", { password });
 	expect(redactor.redact("first-secret second-secret")).not.toContain("-secret");
 });
+
+const base64 = (text: string) => Buffer.from(text).toString("base64");
+
+test.each([
+	["toJSON's escapes", "Tr0ub4dor&3-horse", String.raw`{"pw": "Tr0ub4dor\u00263-horse"}`, "horse"],
+	...["", "u:", "me:", "user:"].map((user) => [
+		`base64 after "${user}"`,
+		"correct-horse",
+		base64(`${user}correct-horse`),
+		base64(`${user}correct-horse`).slice(8, 16),
+	]),
+])("hides a secret in %s", (_, secret, message, part) => {
+	const redactor = new Redactor();
+	redactor.add("a", secret);
+	expect(message).toContain(part);
+	expect(redactor.redact(message)).not.toContain(part);
+});

@@ -85,19 +85,29 @@ function collectTexts(value: unknown): readonly string[] {
 	return typeof value === "object" && value !== null ? Object.values(value).flatMap(collectTexts) : [];
 }
 
+/** Returns what the base64 of any text with this secret contains, for each of the three positions in a group. */
+function listBase64Parts(text: string): readonly string[] {
+	const bytes = Buffer.from(text);
+	const parts = [0, 1, 2].map((skipped) => {
+		const rest = bytes.subarray(skipped);
+		return rest.subarray(0, rest.length - (rest.length % 3)).toString("base64");
+	});
+	return [bytes.toString("base64"), ...parts.filter((part) => part.length >= substringLengthMin)];
+}
+
 /** Returns the forms in which a secret can appear in a message: verbatim, line by line, escaped and encoded. */
 function possibleForms(text: string): readonly string[] {
 	const lines = text.split("\n").map((line) => line.trim());
-	const encoded = text.length < lengthMin ? [] : [Buffer.from(text).toString("base64")];
+	const encoded = text.length < lengthMin ? [] : listBase64Parts(text);
+	const inJson = JSON.stringify(text).slice(1, -1);
+	// Go's encoder, and so `toJSON`, also escapes these characters.
+	const inGoJson = inJson.replaceAll(
+		/[<>&\u2028\u2029]/g,
+		(each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
+	);
 	const inUrl = /^[\w.-]*$/.test(text) ? text : new URLSearchParams({ "": text }).toString().slice(1);
 
-	return [
-		text,
-		JSON.stringify(text).slice(1, -1),
-		inUrl,
-		...encoded,
-		...lines.filter((line) => line.length >= substringLengthMin),
-	];
+	return [text, inJson, inGoJson, inUrl, ...encoded, ...lines.filter((line) => line.length >= substringLengthMin)];
 }
 
 /**
