@@ -208,6 +208,6 @@ function emptyingError(key: string): DiscoError {
 export function unreadableError(key: string): DiscoError {
 	return new DiscoError(
 		"KV_SECRET_UNREADABLE",
-		`the secret ${key} cannot be decrypted, because it was restored without the identity.json of its cluster; restore the backup with -restore-identity, or write the key again`,
+		`the secret ${key} cannot be decrypted, because it was restored without the identity.json of its cluster, or with an outdated one; restore the backup into an empty data directory with -restore-identity, or write the key again`,
 	);
 }

@@ -88,7 +88,7 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 
 		await disco("kv put shop/PASSWORD plain-before");
 		expect(await disco("kv put shop/PASSWORD -secret", `${first}\n`)).toContain("Older backups");
-		expect(await disco("kv put shop/PASSWORD -", second)).toBe("Written: shop/PASSWORD\n");
+		expect(await disco("kv put shop/PASSWORD -", `${second}\n`)).toBe("Written: shop/PASSWORD\n");
 		await disco("kv import -secret -format env -prefix shop -", `API_KEY=${imported}\nEMPTY=\n`);
 		await disco("kv import -secret -format env -prefix one -", `API_KEY=${imported}\n`);
 

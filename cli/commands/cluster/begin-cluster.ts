@@ -48,9 +48,13 @@ export async function beginCluster(
 		readonly force?: boolean | undefined;
 		readonly balancers?: boolean | undefined;
 	},
+	warn: (text: string) => void,
 ): Promise<void> {
 	const { dataDir, identity: existing } = config;
-	if (existing !== undefined && existing.founding?.isRestoring !== true) return;
+	if (existing !== undefined && existing.founding?.isRestoring !== true) {
+		if (values.restore !== undefined) warn(`nothing is restored, because ${dataDir} already has a cluster`);
+		return;
+	}
 
 	const { restore: backup, "restore-identity": previousIdentity } = values;
 	const routes = values.balancers === true ? { routesKey: createSealKey() } : {};
@@ -72,6 +76,8 @@ export async function beginCluster(
 	const lostSecrets = keepsAgents && values.force !== true ? describeLostSecrets(snapshot, previous) : undefined;
 	if (lostSecrets !== undefined)
 		throw new DiscoError("IDENTITY_INVALID", `${lostSecrets}. To restore without them, use -force`);
+	if (!keepsAgents && snapshot.records.some(({ kind, value }) => kind === "kv" && value.secret))
+		warn("the snapshot's secret keys cannot be decrypted without -restore-identity");
 
 	const identity = existing ?? newCluster(config, routes, previous, { isRestoring: true });
 	if (existing === undefined) await writeIdentity(dataDir, identity);

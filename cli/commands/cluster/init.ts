@@ -41,7 +41,7 @@ export const init: Command = {
 		}
 		requireArguments(rest, 0, 0, "options only");
 
-		await beginCluster(agentArguments(inOrder, ownFlags, io).config, values);
+		await beginCluster(agentArguments(inOrder, ownFlags, io).config, values, (text) => io.stderr(`Warning: ${text}\n`));
 		// Load the configuration again, because the new identity changes it.
 		const { args, config } = agentArguments(inOrder, ownFlags, io);
 		const { identity } = config;

@@ -4,7 +4,7 @@ import { fromBase64 } from "../../../protocol/kv-export.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
-import { findPlainKeys, readSecretValue, reportPlainValues } from "./secrets.ts";
+import { adaptToSecret, findPlainKeys, readSecretValue, reportPlainValues } from "./secrets.ts";
 
 export const kvPut = simpleCommand({
 	usage: "[options] KEY [VALUE]",
@@ -59,7 +59,8 @@ export const kvPut = simpleCommand({
 
 		return withClient(values, io, async (client) => {
 			const plainKeys = isSecret ? await findPlainKeys(client, [key]) : [];
-			const written = await client.kv.put(key, value, {
+			const isExact = isSecret || values.plain === true || values.base64 === true || isCompatible(io);
+			const written = await client.kv.put(key, isExact ? value : await adaptToSecret(client, key, value), {
 				...(flags === 0n ? {} : { flags }),
 				...(isSecret || values.plain === true ? { secret: isSecret } : {}),
 				note: values.note,

@@ -22,7 +22,7 @@ export async function readSecretValue(key: string, argument: string, io: Command
 			"a secret on the command line would stay in the shell's history and show in the process list; leave it out to get a prompt, or use @FILE or standard input",
 		);
 
-	const value = argument === "-" ? await readInput(key, io) : await readSecretFile(argument.slice(1));
+	const value = argument === "-" ? await readInput(key, io) : withoutLineBreak(await readSecretFile(argument.slice(1)));
 	if (value.length === 0) throw new DiscoError("ARGUMENT_INVALID", "the secret is empty; nothing was written");
 	return value;
 }
@@ -36,12 +36,19 @@ function readSecretFile(path: string): Promise<Buffer> {
 
 async function readInput(key: string, io: CommandIo): Promise<Buffer> {
 	const typed = await io.askHidden?.(`Value of ${key}: `);
-	if (typed !== undefined) return Buffer.from(typed);
+	return typed === undefined ? withoutLineBreak(await io.stdin()) : Buffer.from(typed);
+}
 
-	// `echo` and password managers end their one line with a line break, which is not part of the password.
-	const input = await io.stdin();
+/** `echo`, editors and password managers end their one line with a line break, which is not part of the password. */
+function withoutLineBreak(input: Buffer): Buffer {
 	const [, line] = (isUtf8(input) && /^(\P{Cc}*)\r?\n$/u.exec(input.toString())) || [];
 	return line === undefined ? input : Buffer.from(line);
+}
+
+/** Returns the value for an ordinary write. If the key is a secret, one line loses its line break, as with `-secret`. */
+export async function adaptToSecret(client: Client, key: string, value: Buffer): Promise<Buffer> {
+	const line = withoutLineBreak(value);
+	return line !== value && (await client.kv.get(key, { mask: true })).value?.Secret ? line : value;
 }
 
 /** Returns which of the keys have a plain value now or in their history. Call it before they become secrets. */
@@ -69,6 +76,6 @@ async function hasPlainHistory(client: Client, key: string): Promise<boolean> {
 export function reportPlainValues(keys: readonly string[], io: CommandIo): void {
 	if (keys.length === 0) return;
 	io.stderr(
-		`The plain values of ${listWithMore(keys, namedKeysMax)} were removed from the history. Older backups and the servers' logs of writes still have them, so change a password that was among them.\n`,
+		`The history of ${listWithMore(keys, namedKeysMax)} was erased, so this cannot be undone. Older backups and the servers' logs of writes still have the plain values, so change a password that was among them.\n`,
 	);
 }

@@ -3,7 +3,7 @@ import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 import { listWithMore } from "../../../lib/text/lists.ts";
 import { consulInternalRecords, consulRecordsRestored } from "../../../protocol/consul-records.ts";
 import { consulRecords } from "./consul-records.ts";
-import { isDiscoState } from "./state-records.ts";
+import { isDiscoState, stateRecords } from "./state-records.ts";
 
 /**
  * Counts, by kind, the records that disco leaves out when it restores a Consul snapshot. Records that Consul's servers
@@ -103,7 +103,16 @@ export function formatRestoreWarnings(state: Uint8Array): string {
 	return [
 		...(kinds === "" ? [] : [`Left out, because disco has no service mesh: ${kinds}\n`]),
 		...findUnusableRecords(state).map(({ text, advice }) => `Warning: ${text}; ${advice}\n`),
+		...(hasSecrets(state) ? [`Note: ${secretsNote}\n`] : []),
 	].join("");
+}
+
+const secretsNote =
+	"the snapshot has secret keys, which only its own cluster can decrypt, or one that is restored with its identity.json";
+
+function hasSecrets(state: Uint8Array): boolean {
+	if (isDiscoState(state)) for (const { name } of stateRecords(state)) if (name === "secret-kv") return true;
+	return false;
 }
 
 /** Returns the name under which a record is reported as left out, or undefined if the record is not reported. */
