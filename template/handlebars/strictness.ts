@@ -19,6 +19,8 @@ export class Strictness {
 	readonly #printed = new WeakSet<Location>();
 	readonly #inPartial = new WeakSet<Location>();
 	readonly #arguments = new WeakSet<Location>();
+	/** The paths such as `Tags.blue`. */
+	readonly #belowTags = new WeakSet<Location>();
 	/** The tags that consist of one name, by `placeKey`, because a helper gets only a copy of its location. */
 	readonly #loneNames = new Set<string>();
 	/** The names of the parameters that any partial gets, and the names that any partial tests. */
@@ -41,6 +43,7 @@ export class Strictness {
 			if (type === "MustacheStatement" || type === "SubExpression")
 				for (const { loc } of params) this.#arguments.add(loc);
 			if (type === "PathExpression" && partialDepth > 0) this.#inPartial.add(node.loc);
+			if (node.parts?.at(-2) === "Tags") this.#belowTags.add(node.loc);
 			// `this.name` marks an argument as an optional parameter.
 			const isMarked = this.#inPartial.has(node.loc) && String(node.original).startsWith("this.");
 			if (isMarked && !this.#printed.has(node.loc)) this.#testedNames.add(node.parts?.[0] ?? "");
@@ -83,8 +86,12 @@ export class Strictness {
 			fail(cause);
 		}
 
+		if (/^\d+$/.test(name)) return;
+		if (Array.isArray(parent) && this.#belowTags.has(location))
+			fail(new Advice(`this is a list; test for a tag with (contains ${JSON.stringify(name)} Tags)`));
+
 		// Elements from JSON or YAML can be of mixed types, so a template may test them for a field.
-		if (!isPrinted || /^\d+$/.test(name)) return;
+		if (!isPrinted) return;
 		if (Array.isArray(parent))
 			fail(new Advice("this is a list, so loop over it with {{#each}}, or take one element with (index LIST 0)"));
 		if (typeof parent !== "object")

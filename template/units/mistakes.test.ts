@@ -166,6 +166,7 @@ describe("a Handlebars template", () => {
 		['‸{{"a": 1}}', "to print them, write \\{{"],
 		[inHandlebars("{{#unless ‸first}},{{/unless}}"), "did you mean @first?"],
 		[inHandlebars("{{#each Tags}}{{#unless ‸last}},{{/unless}}{{/each}}"), "did you mean @last?"],
+		[inHandlebars("{{#if ‸Tags.blue}}{{/if}}"), '(contains "blue" Tags)'],
 		[inHandlebars("{{#each Tags}}{{‸last}}{{/each}}"), "did you mean @last?"],
 		[inHandlebars("{{#if ‸index}},{{/if}}"), "did you mean @index?"],
 		[inHandlebars("{{#each ServiceMeta}}{{toJSON ‸key}}{{/each}}"), "did you mean @key?"],
