@@ -231,7 +231,7 @@ export async function requireCurrentFiles(target: Target, context: Context): Pro
 
 		if (elapsedMs >= startMsMax)
 			throw deployError(
-				`${lagging.name} would keep the old containers of ${service.name}, because ${explainLag(lagging)}. Nothing was replaced. Get that tool working again, and repeat this command. If you no longer need it, start it once more, and stop it with SIGTERM`,
+				`${lagging.name} would keep the old containers of ${service.name}, because ${explainLag(lagging)}. Nothing was replaced. Get that tool working again, and repeat this command. If you no longer need it, disable its unit, start it once more, and stop it`,
 			);
 		context.output.showWaiting("waiting for disco-template");
 	}

@@ -106,7 +106,9 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 		await disco("kv put staging/PASSWORD -", second);
 		expect(await readValue("moved/PASSWORD")).toBe(`${first}\n`);
 
-		expect(await disco("kv get -recurse moved/")).toBe("moved/PASSWORD:(secret)\n");
+		expect(await disco("kv get -recurse moved/")).toMatch(
+			/^Warning: secrets are masked.*\nmoved.PASSWORD:\(secret\)\n$/,
+		);
 		expect(await disco("kv log shop/PASSWORD")).toMatch(/^Index.*\n(.*\(secret\)\n){3}$/);
 		expect(await attempt("kv diff shop/ staging/")).toEqual({ code: 1, output: "~ PASSWORD: (secret) -> (secret)\n" });
 		expect(await attempt("kv export shop/")).toEqual(refusal("-secrets=include"));
@@ -114,7 +116,8 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 
 		await disco("kv import -prefix again -", (await reveal("kv export -secrets=include shop/")).output);
 		expect(await disco("kv get -recurse again/shop/P")).toContain("(secret)");
-		expect(await attempt("kv import -", await disco("kv get -recurse -format=json shop/"))).toEqual(refusal("masked"));
+		const listing = (await disco("kv get -recurse -format=json shop/")).replace(/^Warning: .*\n/, "");
+		expect(await attempt("kv import -", listing)).toEqual(refusal("masked"));
 
 		const others = [
 			"kv get -recurse -detailed -base64",

@@ -52,7 +52,8 @@ export async function beginCluster(
 ): Promise<void> {
 	const { dataDir, identity: existing } = config;
 	if (existing !== undefined && existing.founding?.isRestoring !== true) {
-		if (values.restore !== undefined) warn(`nothing is restored, because ${dataDir} already has a cluster`);
+		if (values.restore !== undefined)
+			warn(`-restore is ignored, because ${dataDir} already has a cluster; that is normal after a restart`);
 		return;
 	}
 
