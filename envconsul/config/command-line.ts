@@ -148,7 +148,6 @@ const helpGroups: FlagGroups<typeof specs> = {
 		"upcase",
 		"sanitize",
 		"once",
-		"replace",
 		"file",
 		"format",
 		"on-change",
@@ -158,7 +157,7 @@ const helpGroups: FlagGroups<typeof specs> = {
 	],
 	"Source options": ["optional-prefix", "map", "default", "cache*", "service-*"],
 	"Variable options": ["separator", "no-prefix", "keep-existing", "pristine"],
-	"Command options": ["exec*", "wait", "command-retry", "kill-signal", "reload-signal"],
+	"Command options": ["exec*", "replace", "wait", "command-retry", "kill-signal", "reload-signal"],
 	"Rolling restart options": ["restart-*", "ready*", "abort-after"],
 	"Connection options": [
 		"consul-token",
