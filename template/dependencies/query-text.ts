@@ -28,6 +28,9 @@ const formAdvice: Readonly<Record<string, string>> = {
 		"the form is [TAGS.]NAME[@DATACENTER][|STATUSES][ where FILTER], as in blue,eu.web where Service.Meta.version == 2",
 };
 
+const nestedTagAdvice =
+	"braces inside quotes are not expanded; pass the field without both, or build the text with printf";
+
 /** Combines syntax pieces into a regular expression that matches a whole argument. */
 export function buildGrammar(...parts: readonly string[]): RegExp {
 	return new RegExp(`^${parts.join("")}$`, "s");
@@ -47,7 +50,8 @@ export function matchArgument(
 ): Readonly<Record<string, string | undefined>> {
 	const groups = grammar.exec(text)?.groups;
 	if (groups === undefined) {
-		const cause = formAdvice[kind] === undefined ? undefined : new Advice(formAdvice[kind]);
+		const advice = text.includes("{{") ? nestedTagAdvice : formAdvice[kind];
+		const cause = advice === undefined ? undefined : new Advice(advice);
 		throw new DiscoError("DEPENDENCY_FORMAT", `${kind}: invalid format: ${JSON.stringify(text)}`, { cause });
 	}
 	if (groups["query"] !== undefined) rejectParameters(groups["query"], kind);

@@ -96,7 +96,9 @@ export class Strictness {
 			fail(new Advice("this is a list, so loop over it with {{#each}}, or take one element with (index LIST 0)"));
 		if (typeof parent !== "object")
 			fail(
-				new Advice(`this is a ${typeof parent}, which has no fields; write ../${name} for a field of the outer block`),
+				new Advice(
+					`this is a ${typeof parent}, which has no fields; write ../${name} for a field of the outer block, or use parseJSON on a text of JSON`,
+				),
 			);
 	}
 

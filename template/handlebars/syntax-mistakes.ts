@@ -58,7 +58,7 @@ const otherHabits: readonly (readonly [RegExp, string])[] = [
 	],
 	[/^\s*(?:elif|elsif|elseif)\s/, "write {{else if ...}}"],
 	[/^#\s*(?:for|foreach|range)\s/, 'write a loop as {{#each (service "web") as |instance|}} ... {{/each}}'],
-	[/\w\.Contains\s/, 'Handlebars has no methods; write (contains "blue" Tags)'],
+	[/\w\.Contains\s/, "Handlebars has no methods; write (contains VALUE LIST)"],
 	[/\w\.\d|\w_(?![\w\s])/, "take an element with index, as in (index Tags 0), or write Tags.[0]"],
 	[/\)\.\w/, 'read a field of a result in a block, as in {{#with (index (service "web") 0)}}{{Address}}{{/with}}'],
 	[

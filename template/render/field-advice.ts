@@ -17,5 +17,6 @@ export function fieldAdvice(name: string, known: readonly string[]): string {
 	// A short name is near to unrelated ones, such as Host to Port.
 	const candidates = name.length > 4 ? known : known.filter((field) => field[0]?.toLowerCase() === lowerName[0]);
 	const suggestion = known.find((field) => withoutService(field) === withoutService(name)) ?? nearest(name, candidates);
-	return suggestion === undefined ? `the available fields are ${known.join(", ")}` : `did you mean ${suggestion}?`;
+	if (suggestion !== undefined) return `did you mean ${suggestion}?`;
+	return `the available fields are ${known.join(", ")}; a field of an outer loop needs a variable, or ../ in Handlebars`;
 }

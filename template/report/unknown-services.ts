@@ -30,7 +30,9 @@ export function unknownServiceWarner(client: Client, log: Logger) {
 			const names = Object.keys(catalog.value);
 			if (names.some((name) => name.toLowerCase() === service.toLowerCase())) return;
 
-			const suggestion = nearest(service, names);
+			// The tag comes first, so the two may be swapped.
+			const isSwapped = use?.Tag !== undefined && names.includes(use.Tag);
+			const suggestion = isSwapped ? `${service}.${use.Tag}` : nearest(service, names);
 			const advice =
 				suggestion === undefined ? "run disco services to check the name." : `did you mean "${suggestion}"?`;
 			log.warn(

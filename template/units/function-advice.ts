@@ -27,6 +27,9 @@ export async function withFunctionAdvice(message: string, engine: TemplateConfig
 	if (name === undefined) return message;
 	if (Object.hasOwn(notSupported, name)) return `${message}: ${notSupported[name]}`;
 
+	// `key` waits for a missing key, so `sprig_default` would never get its turn.
+	if (name === "default") return `${message}; for a key, write keyOrDefault KEY VALUE, and otherwise sprig_default`;
+
 	if (engine === "handlebars" && fieldNames.includes(name))
 		return `${message}; ${name} is a field, so it takes no arguments, and each printed value needs braces of its own`;
 
