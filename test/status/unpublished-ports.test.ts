@@ -11,6 +11,7 @@ import { createServiceSource } from "../../registrator/mapping/service-source.ts
 import { withHiddenAddresses } from "../../registrator/mapping/unpublished.ts";
 import { type ContainerDraft, inspectResponse } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
+import { type Dependency, serviceDependency, servicesDependency } from "../../template/dependencies/index.ts";
 import { announcedState } from "../../template/report/announcement.ts";
 import type { Status } from "../../template/report/status.ts";
 import { freePort } from "../agent/support.ts";
@@ -143,20 +144,21 @@ test("the status warns about a file that names a service which only another mach
 	const [n1, n2] = await startCluster();
 	await register(n1, firstLine);
 
-	async function announce({ direct }: Machine, files: Readonly<Record<string, readonly string[]>>): Promise<void> {
-		const Templates = Object.entries(files).map(([Destination, Dependencies]) => ({
-			...{ Name: "", Destination, State: "rendered", WaitsFor: [], Dependencies },
+	async function announce({ direct }: Machine, files: Readonly<Record<string, readonly Dependency[]>>): Promise<void> {
+		const Templates = Object.entries(files).map(([Destination, dependencies]) => ({
+			...{ Name: "", Destination, State: "rendered", WaitsFor: [], Dependencies: dependencies.map(({ id }) => id) },
 		}));
-		const state = announcedState({ Ready: true, Templates } as unknown as Status, [], false);
+		const reports = Object.values(files).map((dependencies) => ({ dependencies }));
+		const state = announcedState({ Ready: true, Templates } as unknown as Status, reports as never, false);
 		const identity = { Name: "disco-template", ID: "1", Host: "", Version: "", StartedAt: new Date(0).toISOString() };
 		await direct.call({ method: "PUT", path: "/v1/disco/announce", body: JSON.stringify({ ...identity, ...state }) });
 	}
 	const readWarnings = async () =>
 		(await n2.direct.status.verdict()).Problems.flatMap(({ Code, Text }) => (Code === "port-unpublished" ? Text : []));
 
-	const api = "health.service(api|passing)";
+	const api = serviceDependency("api");
 	await announce(n1, { "own.cfg": [api] });
-	await announce(n2, { "all.cfg": ["catalog.services", api], "named.cfg": [api, "health.service(v2.api|passing)"] });
+	await announce(n2, { "all.cfg": [servicesDependency(""), api], "named.cfg": [api, serviceDependency("v2.api")] });
 	await eventually("the warning begins", async () => (await readWarnings()).length > 0);
 	expect(await readWarnings()).toEqual([
 		"named.cfg on n2 has no instance of api: it runs only on n1, without a published port",

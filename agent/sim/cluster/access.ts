@@ -137,8 +137,15 @@ class AccessWorkload implements Workload {
 		this.#sabotage = sabotage;
 	}
 
+	/** The endpoints refuse a new leader's writes too, so the planted bug must affect them as well. */
+	readonly leadership = ({ leadership, log }: StartedServer): StartedServer["leadership"] => {
+		if (!this.#sabotage.trustsNewLeaders) return leadership;
+		return { isLeader: () => log.state().role === "leader", observe: (changed) => leadership.observe(changed) };
+	};
+
 	readonly onServerStarted = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
-		const { store, clock, endpoints, leadership, log, server } = startedServer;
+		const { store, clock, endpoints, server } = startedServer;
+		const leadership = this.leadership(startedServer);
 		const realPermissions = createServerPermissions({
 			tables: () => store.acl,
 			hash: String,
@@ -155,8 +162,7 @@ class AccessWorkload implements Workload {
 		// Only the leader serves requests. In a real server, `rpc/forward/route.ts` makes this decision and forwards the
 		// others.
 		const leaderEndpoints = () => {
-			const servesTooEarly = this.#sabotage.trustsNewLeaders === true && log.state().role === "leader";
-			if (!(servesTooEarly || leadership.isLeader())) throw notLeaderError();
+			if (!leadership.isLeader()) throw notLeaderError();
 			return guarded;
 		};
 

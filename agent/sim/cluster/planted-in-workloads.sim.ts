@@ -36,7 +36,7 @@ const bugs: readonly {
 			faults: async () => undefined,
 		},
 		found: /^access: .* was allowed without permission/,
-		firstSeed: 3,
+		firstSeed: 4,
 	},
 	{
 		name: "the permissions of a blocking query are only checked before it waits",

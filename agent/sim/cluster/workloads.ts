@@ -30,6 +30,8 @@ export interface Workload {
 	readonly quota?: (startedServer: StartedServer) => StateQuota;
 	/** Returns what a starting server has from its identity file, if the workload needs a secure cluster. */
 	readonly enrollment?: (startedServer: StartedServer) => EnrollmentSettings;
+	/** Replaces the leadership that a starting server's endpoints see, in order to plant a bug. */
+	readonly leadership?: (startedServer: StartedServer) => Leadership;
 	/** Called when a server has started. */
 	readonly onServerStarted?: (startedServer: StartedServer & { readonly endpoints: ServerEndpoints }) => void;
 	/** Runs in parallel with the other clients and the faults until `shouldStop` returns true. */
@@ -54,6 +56,8 @@ export function openEndpoints(
 		datacenter: "dc1",
 		quota: world.workloads.find((workload) => workload.quota !== undefined)?.quota?.(startedServer),
 		enrollment: () => enrollment,
+		leadership:
+			world.workloads.find((each) => each.leadership)?.leadership?.(startedServer) ?? startedServer.leadership,
 		leaderAddress,
 		peerAddresses: () => [],
 		...(acl === undefined ? {} : { acl }),
