@@ -64,6 +64,7 @@ export interface PreparedSession extends Dependencies, LoadedUnits {
 	hotReload?: SourceWatch;
 	/** Set if the configuration that was to replace this session has been refused. */
 	refusedReload?: string;
+	readonly findLostServices?: (() => string | undefined) | undefined;
 }
 
 /** Returns whether a template is reloaded when its source changes. */

@@ -10,10 +10,13 @@ import {
 } from "../../client/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import type { ConsulConfig, RuntimeConfig } from "../config/index.ts";
+import { watchLostServices } from "./lost-services.ts";
 
 /** The connection to the configured data source, which is either an agent or etcd. */
 export interface Source {
 	readonly client: Client;
+	/** Returns a problem for the status while the token has lost services that it could list. */
+	readonly findLostServices?: (() => string | undefined) | undefined;
 	/**
 	 * Wraps a client so that it fails instead of returning a list that is empty only because the token may not read its
 	 * entries. With `-compat`, returns the client unchanged.
@@ -42,9 +45,12 @@ export async function openSource(
 
 	const options = compat ? agentOptions(consul) : withToolAccess(agentOptions(consul), process.env);
 	const hasToken = Boolean(options.token ?? options.tokenFile);
+	const client = createClient({ ...options, onAllHidden, ...(tool === undefined ? {} : { tool }) });
+	const lostServices = tool === undefined ? undefined : watchLostServices(client);
 	return {
-		client: createClient({ ...options, onAllHidden, ...(tool === undefined ? {} : { tool }) }),
-		withHiddenReadCheck: (client) => (compat ? client : refuseHiddenReads(client, { hasToken, clock: nodeClock })),
+		client: lostServices?.client ?? client,
+		findLostServices: lostServices?.problem,
+		withHiddenReadCheck: (plain) => (compat ? plain : refuseHiddenReads(plain, { hasToken, clock: nodeClock })),
 		// The address may come from the user's login profile. Child processes receive that address, but not the profile's
 		// token.
 		variables: agentVariables({ ...consul, address: options.address ?? consul.address }),
