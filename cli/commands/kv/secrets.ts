@@ -45,7 +45,7 @@ function withoutLineBreak(input: Buffer): Buffer {
 	return line === undefined ? input : Buffer.from(line);
 }
 
-/** Returns the value for an ordinary write. If the key is a secret, one line loses its line break, as with `-secret`. */
+/** Returns the value for an ordinary write. For a secret, one line loses its line break, as with `-secret`. */
 export async function adaptToSecret(client: Client, key: string, value: Buffer): Promise<Buffer> {
 	const line = withoutLineBreak(value);
 	return line !== value && (await client.kv.get(key, { mask: true })).value?.Secret ? line : value;
