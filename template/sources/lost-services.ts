@@ -19,9 +19,9 @@ export function watchLostServices(client: Client): { readonly client: Client; pr
 		const { datacenter, signal } = options;
 		const gone = (lists.get(datacenter) ?? []).filter((name) => !Object.hasOwn(result.value, name));
 
-		if (result.filteredByAcls && gone.length > 0) {
+		for (let start = 0; result.filteredByAcls && start < gone.length; start += questionsMax) {
 			const questions = gone
-				.slice(0, questionsMax)
+				.slice(start, start + questionsMax)
 				.map((Segment) => ({ Resource: "service", Access: "read", Segment }) as const);
 			const answers = await client.acl
 				.authorize(questions, { ...(datacenter && { datacenter }), ...(signal && { signal }) })
