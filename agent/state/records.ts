@@ -178,7 +178,7 @@ export type KvWrite =
 	| { readonly operation: "delete-cas"; readonly key: string; readonly index: number }
 	| { readonly operation: "delete-tree"; readonly prefix: string };
 
-/** What a write stores in a key. */
+/** The data that a write stores in a key. */
 export interface KvContent {
 	readonly key: string;
 	readonly value: Uint8Array;

@@ -32,7 +32,7 @@ export function serverValueKeys(store: StateStore, getSettings: () => Settings |
 
 			const settings = getSettings();
 			if (settings === undefined) return [];
-			// The identity file stands in while the server replays an older part of its log, and at the first start after a
+			// Use the identity file while the server replays an older part of its log, and at the first start after a
 			// restore, when the state has no signer yet.
 			cached = { signer, keys: tryUnlock(signer, settings) ?? tryUnlock(settings.storedSigner?.(), settings) ?? [] };
 			return cached.keys;

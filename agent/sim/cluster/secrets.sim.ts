@@ -123,7 +123,7 @@ class SecretsCluster extends Cluster {
 		await this.settle();
 	}
 
-	/** Removes a server for good, as after a theft. */
+	/** Removes a server permanently, as if it had been stolen. */
 	async removeServer(): Promise<void> {
 		await this.settle();
 		const victim = this.pick(this.servers.filter(({ isLeader }) => !isLeader));
