@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { basename, resolve } from "node:path";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
 import { build } from "esbuild";
+import { withoutDeadEditorCode } from "./ui-dead-code.mjs";
 
 const outputDir = "dist/ui";
 
@@ -59,7 +60,7 @@ export async function buildUi() {
 		chunkNames: "[name]-[hash]",
 		write: false,
 		bundle: true,
-		plugins: [withoutParsers, withBrowserGraphemes],
+		plugins: [withoutParsers, withBrowserGraphemes, withoutDeadEditorCode],
 		splitting: true,
 		minify: true,
 		charset: "utf8",
