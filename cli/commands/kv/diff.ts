@@ -162,10 +162,16 @@ async function readFileEntries(path: string, { other, stored, isBase64 }: FileOp
 		encoding,
 	});
 
+	const isJson = isJsonOutput(text);
 	const toName = (key: string) => cleanKey(Buffer.from(key, encoding).toString());
 	const values = new Map(
 		entries.map(({ key, value }) => {
 			const name = toName(key);
+			// A plain key may really have this text as its value.
+			if (!isJson && value.toString() === maskedValue && stored?.get(name) !== value.toString("base64")) {
+				const problem = `the value of the secret ${JSON.stringify(name)} is masked`;
+				throw new DiscoError("KV_EXPORT_INVALID", `${path}: ${problem}; use disco kv export -secrets=include`);
+			}
 			if (!isBase64) return [name, value.toString("base64")];
 
 			const decoded = fromBase64(value.toString("latin1"));
