@@ -1,8 +1,8 @@
-import { type Client, HttpStatusError } from "../../client/index.ts";
+import type { Client } from "../../client/index.ts";
 import { listWithMore } from "../../lib/text/lists.ts";
 
-/** The agent answers at most 64 questions about permissions at once. */
-const questionsMax = 64;
+/** The number of services that are read at once. */
+const readsMax = 16;
 const namedMax = 3;
 
 /**
@@ -10,39 +10,43 @@ const namedMax = 3;
  * as it is, because removing a rule is also how users retire a service, and that must not freeze their files.
  */
 export function watchLostServices(client: Client): { readonly client: Client; problem(): string | undefined } {
-	/** The last list of each datacenter. */
-	const lists = new Map<string | undefined, readonly string[]>();
-	const lost = new Set<string>();
+	/** For each datacenter, the names of the last list and those that have left it but may still exist. */
+	const known = new Map<string | undefined, readonly string[]>();
+	const lost = new Map<string | undefined, readonly string[]>();
 
 	const services: Client["catalog"]["services"] = async (options = {}) => {
 		const result = await client.catalog.services(options);
 		const { datacenter, signal } = options;
-		const gone = (lists.get(datacenter) ?? []).filter((name) => !Object.hasOwn(result.value, name));
+		const isHidden = async (name: string) => {
+			const instances = await client.catalog.service(name, {
+				...(datacenter && { datacenter }),
+				...(signal && { signal }),
+			});
+			return instances.filteredByAcls === true && instances.value.length === 0;
+		};
 
-		for (let start = 0; result.filteredByAcls && start < gone.length; start += questionsMax) {
-			const questions = gone
-				.slice(start, start + questionsMax)
-				.map((Segment) => ({ Resource: "service", Access: "read", Segment }) as const);
-			const answers = await client.acl
-				.authorize(questions, { ...(datacenter && { datacenter }), ...(signal && { signal }) })
-				.catch((error: unknown) => {
-					// A proxy may forward only GET requests.
-					if (!(error instanceof HttpStatusError) || error.retryable) throw error;
-					return [];
-				});
-			for (const { Allow, Segment = "" } of answers) if (!Allow) lost.add(Segment);
+		const candidates = result.filteredByAcls ? (known.get(datacenter) ?? []) : [];
+		const unread = candidates.filter((name) => !Object.hasOwn(result.value, name));
+		let hidden: readonly string[] = [];
+		// One hidden service is enough for the warning. The others wait for the next list.
+		while (hidden.length === 0 && unread.length > 0) {
+			const names = unread.splice(0, readsMax);
+			const answers = await Promise.all(names.map(isHidden));
+			hidden = names.filter((_, at) => answers[at]);
 		}
 
-		for (const name of lost) if (Object.hasOwn(result.value, name)) lost.delete(name);
-		lists.set(datacenter, Object.keys(result.value));
+		lost.set(datacenter, hidden);
+		known.set(datacenter, [...hidden, ...unread, ...Object.keys(result.value)]);
 		return result;
 	};
 
 	return {
 		client: { ...client, catalog: { ...client.catalog, services } },
-		problem: () =>
-			lost.size === 0
+		problem() {
+			const names = [...lost.values()].flat();
+			return names.length === 0
 				? undefined
-				: `its token may no longer read ${listWithMore([...lost], namedMax)}, which its files now leave out; correct the token, or reload the tool if that is intended`,
+				: `its token may no longer read ${listWithMore(names, namedMax)}, which its files now leave out; correct the token, or reload the tool if that is intended`;
+		},
 	};
 }
