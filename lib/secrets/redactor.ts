@@ -7,7 +7,7 @@ export const redacted = "[redacted]";
  * Secrets shorter than this are not redacted here, because such strings occur in almost every message. Callers hide
  * them only where an error quotes them.
  */
-const lengthMin = 4;
+export const secretLengthMin = 4;
 /** Secrets shorter than this are redacted only where they form a whole word, and not inside a longer word. */
 const substringLengthMin = 8;
 
@@ -27,7 +27,7 @@ export class Redactor {
 	 * value are secret. Each member is a dotted path such as `Auth.ClientToken`.
 	 */
 	add(id: string, value: unknown, members?: readonly string[]): void {
-		const parts = members?.map((member) => member.split(".").reduce(getMember, value)) ?? value;
+		const parts = selectMembers(value, members);
 		const [current] = this.#values.get(id) ?? [];
 		if (current !== undefined && JSON.stringify(current) === JSON.stringify(parts)) return;
 
@@ -41,7 +41,7 @@ export class Redactor {
 
 	redact(message: string): string {
 		this.#texts ??= [...new Set(collectTexts([...this.#values.values()]).flatMap(possibleForms))]
-			.filter((text) => text.length >= lengthMin)
+			.filter((text) => text.length >= secretLengthMin)
 			.sort((a, b) => b.length - a.length);
 
 		let result = message;
@@ -75,6 +75,15 @@ export class Redactor {
 	}
 }
 
+/** Returns the texts that `Redactor.add` registers for a value. */
+export function listSecretTexts(value: unknown, members?: readonly string[]): readonly string[] {
+	return collectTexts(selectMembers(value, members));
+}
+
+function selectMembers(value: unknown, members: readonly string[] | undefined): unknown {
+	return members?.map((member) => member.split(".").reduce(getMember, value)) ?? value;
+}
+
 function getMember(value: unknown, name: string): unknown {
 	return (value as Readonly<Record<string, unknown>> | null | undefined)?.[name];
 }
@@ -96,9 +105,9 @@ function listBase64Parts(text: string): readonly string[] {
 }
 
 /** Returns the forms in which a secret can appear in a message: verbatim, line by line, escaped and encoded. */
-function possibleForms(text: string): readonly string[] {
+export function possibleForms(text: string): readonly string[] {
 	const lines = text.split("\n").map((line) => line.trim());
-	const encoded = text.length < lengthMin ? [] : listBase64Parts(text);
+	const encoded = text.length < secretLengthMin ? [] : listBase64Parts(text);
 	const inJson = JSON.stringify(text).slice(1, -1);
 	// Go's encoder, and so `toJSON`, also escapes these characters.
 	const inGoJson = inJson.replaceAll(

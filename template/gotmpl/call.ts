@@ -49,7 +49,9 @@ export function invoke(
 	state.onCall?.(target.node.at, state.shared.get(state.executing));
 
 	try {
-		return callRaw(type, target.call, receiver, values);
+		const result = callRaw(type, target.call, receiver, values);
+		state.onResult?.(values, result);
+		return result;
 	} catch (thrown) {
 		state.node = target.node;
 		return fail(state, `error calling ${target.name}: ${errorMessage(thrown)}`, thrown);

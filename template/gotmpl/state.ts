@@ -34,6 +34,8 @@ export type State = {
 	 * contains it.
 	 */
 	readonly onCall: ((offset: number, shared: Source | undefined) => void) | undefined;
+	/** Called after each function call that has succeeded. */
+	readonly onResult: ((args: readonly GoValue[], result: GoValue) => void) | undefined;
 	/**
 	 * What a missing map key evaluates to: no value (`none`), the zero value of the element type (`zero`), or an `error`.
 	 */

@@ -62,6 +62,8 @@ export type ExecuteOptions = {
 	 * the main text, `shared` is the source that contains it.
 	 */
 	readonly onCall?: (offset: number, shared: Source | undefined) => void;
+	/** Called after each function call that has succeeded. */
+	readonly onResult?: (args: readonly GoValue[], result: GoValue) => void;
 	/**
 	 * A cache for the output of loops, from this template's `memo` method. A loop is not executed again if its list and
 	 * inputs are the same as in an earlier execution. Lists are compared by identity, so callers must not mutate them.
@@ -170,6 +172,7 @@ function startExecution(
 		functions,
 		isBuiltin: (word) => builtins.has(word) && !functions.has(word),
 		onCall: options.onCall,
+		onResult: options.onResult,
 		missingKey: missingKey === "zero" || missingKey === "error" ? missingKey : "none",
 		budget: options.budget ?? newBudget(),
 		output: [],

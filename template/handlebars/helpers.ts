@@ -22,6 +22,7 @@ type Options = HelperOptions & { readonly loc?: Location };
 export function functionHelpers(
 	functions: ReadonlyMap<string, GoFunction>,
 	onCall: (location: Location) => void,
+	onResult: (args: readonly GoValue[], result: GoValue) => void,
 	budget: LoopBudget,
 	strictness: Strictness,
 ): Record<string, HelperDelegate> {
@@ -36,7 +37,10 @@ export function functionHelpers(
 			if (options.loc !== undefined) onCall(options.loc);
 			const result = withErrorPosition(name, options, () => {
 				rejectNamedArguments(options);
-				return toPlainValue(callFunction(name, call, args.map(plainToGoValue)));
+				const values = args.map(plainToGoValue);
+				const returned = callFunction(name, call, values);
+				onResult(values, returned);
+				return toPlainValue(returned);
 			});
 			return typeof options.fn === "function" ? renderBlock(result, this, options, budget) : result;
 		};

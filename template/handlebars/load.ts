@@ -74,7 +74,7 @@ export async function loadHandlebarsTemplate(
 		recorder.beforeCall({ line: start.line, column: start.column + 1, text: textOf(source) });
 	const strictness = new Strictness();
 	const helpers = {
-		...functionHelpers(functions, onCall, budget, strictness),
+		...functionHelpers(functions, onCall, recorder.afterCall, budget, strictness),
 		...scratchHelpers(recorder.context.scratch),
 		...logHelper(deps.log, name),
 		...blockHelpers(budget),

@@ -68,7 +68,7 @@ export async function forEachTemplate(
 
 	const executeField = (field: string, template: GoTemplate, data: GoValue): string => {
 		try {
-			return template.execute({ functions, data, missingKey: "error" });
+			return template.execute({ functions, data, missingKey: "error", onResult: recorder.afterCall });
 		} catch (error) {
 			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: ${field}: ${errorMessage(error)}`, { cause: error });
 		}

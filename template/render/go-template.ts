@@ -69,6 +69,7 @@ export async function loadGoTemplate(
 		functions,
 		missingKey,
 		onCall,
+		onResult: recorder.afterCall,
 		memo: parsed.memo(isPure, { isRead: isReadFunction, ...recorder.reads }),
 	};
 

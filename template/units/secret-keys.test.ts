@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
+import { Redactor } from "../../lib/secrets/redactor.ts";
 import { loadConfigText, type TemplateConfig } from "../config/index.ts";
 import { type Dependency, type Fetched, keyDependency } from "../dependencies/index.ts";
 import { excerptOf } from "../render/source-excerpt.ts";
@@ -19,7 +20,15 @@ async function render(engine: string, contents: string, isolatesPartials = false
 	const [config] = loadConfigText(JSON.stringify({ template: { contents, engine } }), "c.json").templates;
 	const logged: string[] = [];
 	const log = { ...silentLogger, warn: (line: string) => void logged.push(line) };
-	const deps = { environment: {}, nowMs: () => 0, log, compat: false, isolatesPartials };
+	const redactor = new Redactor();
+	const deps = {
+		environment: {},
+		nowMs: () => 0,
+		log,
+		compat: false,
+		isolatesPartials,
+		hide: redactor.add.bind(redactor),
+	};
 	const template = await loadTemplate(config as TemplateConfig, deps);
 
 	const received = new Map<string, Fetched>();
@@ -27,7 +36,10 @@ async function render(engine: string, contents: string, isolatesPartials = false
 	const execute = () => template.execute(lookup, { isSliceOver: () => false } as Pacer);
 	for (const dependency of (await execute()).used.filter(({ kind }) => kind.startsWith("kv.")))
 		received.set(dependency.id, await fetch(dependency));
-	return { result: (await execute()).result, logged };
+	for (const [id, { secrets }] of received) redactor.add(id, secrets?.texts);
+
+	const { result, used } = await execute();
+	return { result, logged, lastQuery: redactor.redact(used.at(-1)?.id ?? ""), redactor };
 }
 
 it.each([
@@ -62,4 +74,36 @@ it("the reason why a balancer's partial has failed shows no secret key's value",
 it("gives the log and the status the strings of a JSON value to hide", async () => {
 	const { secrets } = await fetch(keyDependency("db/json"));
 	expect(secrets?.texts).toEqual([values["db/json"], "hush-json"]);
+});
+
+it.each([
+	["go", '{{ key "db/password" | toUpper | printf "user/%s" | keyExists }}', "kv.get(user/[redacted])"],
+	["go", '{{ printf "user/%s" (key "db/password") | toUpper | keyExists }}', "kv.get([redacted])"],
+	["go", '{{ key "db/password" | split "s" | join "_" | service }}', "health.service([redacted]|passing)"],
+	["go", '{{ slice (key "db/password" | printf "%s......") 1 7 | keyExists }}', "kv.get([redacted])"],
+	["go", '{{ range ls "db" }}{{ .Value | toTitle | sha256Hex | keyExists }}{{ end }}', "kv.get([redacted])"],
+	["go", '{{ sprig_dict "a" (key "db/password") | toJSON | md5sum | keyExists }}', "kv.get([redacted])"],
+	[
+		"go",
+		'{{ define "p" }}x{{ key "db/password" }}{{ end }}{{ executeTemplate "p" | toUpper | keyExists }}',
+		"kv.get([redacted])",
+	],
+	["handlebars", '{{keyExists (toUpper (key "db/password"))}}', "kv.get([redacted])"],
+	["handlebars", '{{keyExists (join "_" (split "-" (toUpper (key "db/password"))))}}', "kv.get([redacted])"],
+])("the query of the %s template %j, whose name is made from a secret, is hidden", async (engine, contents, shown) => {
+	expect((await render(engine, contents)).lastQuery).toBe(shown);
+});
+
+it.each([
+	'{{ key "db/password" | toUpper }}{{ "PAYMENTS" | toLower | service }}',
+	'{{ $d := sprig_dict "a" (key "db/password") "b" (print "pay" "ments") }}{{ index $d "b" | service }}',
+	'{{ printf "payments:%s" (key "db/password") | split "-" }}{{ service "payments" }}',
+])("the ordinary query of %j stays visible beside a secret", async (contents) => {
+	expect((await render("go", contents)).lastQuery).toBe("health.service(payments|passing)");
+});
+
+it("hides a changed secret in a line of the file that a check quotes, and keeps the rest of the line", async () => {
+	const { result, redactor } = await render("go", '{{ key "db/password" | toUpper | printf "pasword %s;" }}');
+	expect(result).toEqual({ text: "pasword HUSH-HUSH;" });
+	expect(redactor.redact("line 1: pasword HUSH-HUSH;")).toBe("line 1: pasword [redacted];");
 });

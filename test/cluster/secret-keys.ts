@@ -118,6 +118,8 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 		expect(await disco("kv get -recurse again/shop/P")).toContain("(secret)");
 		const listing = (await disco("kv get -recurse -format=json shop/")).replace(/^Warning: .*\n/, "");
 		expect(await attempt("kv import -", listing)).toEqual(refusal("masked"));
+		writeFileSync(join(dir, "listing"), (await disco("kv get -recurse shop/")).replace(/^Warning: .*\n/, ""));
+		expect(await attempt("kv diff @~/listing shop/")).toEqual(refusal("masked"));
 
 		const others = [
 			"kv get -recurse -detailed -base64",
@@ -151,7 +153,8 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 		await tool("disco-env", "-prefix=shop", "-once", "-log-level=trace", `-file=${file}`, `-cache=${cache}`);
 		expect(readFileSync(file, "utf8")).toContain(first);
 
-		for (const source of ['{{ key "shop/PASSWORD" }}', '{{ range ls "shop" }}{{ .Value }} {{ end }}']) {
+		const asName = '{{ key "shop/PASSWORD" | replaceAll "-" "_" | keyExists }}';
+		for (const source of [asName, '{{ key "shop/PASSWORD" }}', '{{ range ls "shop" }}{{ .Value }} {{ end }}']) {
 			writeFileSync(template, source);
 			const args = ["-log-level=trace", `-template=${template}:${rendered}`];
 			printed += (await tool("disco-template", "plan", ...args)).stdout;
@@ -170,6 +173,10 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 			`template { source = "${template}" destination = "${rendered}2" check = "cat {{.Src}}; false" }`,
 		);
 		expect((await tool("disco-template", "-once", `-config=${config}`)).stderr).toContain("[redacted]");
+		// The file still has the secret when its template no longer uses one.
+		writeFileSync(template, "harmless");
+		const plan = await tool("disco-template", "plan", `-template=${template}:${rendered}`);
+		expect(plan.stdout).toContain("[redacted]");
 		writeFileSync(template, '{{ key "shop/PASSWORD" | toUpper | parseInt }}');
 		const failed = await tool("disco-template", "-once", `-template=${template}:${rendered}`);
 		expect(failed.stderr).toContain("[redacted]");
