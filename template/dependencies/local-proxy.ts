@@ -1,11 +1,11 @@
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { pause } from "../../lib/env/index.ts";
 import { type Mount, parseMounts, sourceOf } from "../../lib/node/mount-table.ts";
 import { findNetworkNumber, readFromProc } from "../../lib/node/network-namespace.ts";
 import { readProcFile } from "../../lib/process/process-table.ts";
 import type { Dependency } from "./dependency.ts";
-import { findRealPath, isReadByNginx } from "./nginx-includes.ts";
+import { type ConfigFiles, expand, findRealPath, listNginxFiles, readConfigText } from "./nginx-includes.ts";
 
 export type ProxyKind = "haproxy" | "nginx";
 
@@ -43,27 +43,56 @@ export function localProxyDependency(kind: ProxyKind, destination: string): Depe
 }
 
 function findProxy(kind: ProxyKind, destination: string): number {
-	const ownNetwork = findNetworkNumber("self");
 	const file = findRealPath(resolve(destination));
-	if (ownNetwork === undefined || file === undefined) return seen.none;
+	if (file === undefined) return seen.none;
+
+	const proxies = listProxies(kind);
+	if (!proxies.some((proxy) => proxy.isLocal && proxy.listFiles().paths.includes(file))) return seen.none;
+	return proxies.some((proxy) => !proxy.isLocal && proxy.hasMounted(file)) ? seen.inContainer : seen.local;
+}
+
+/** A running process of a proxy. */
+export interface ProxyProcess {
+	/** Whether it is in this process's network. */
+	readonly isLocal: boolean;
+	/** The files and directories that its command line names. */
+	readonly paths: readonly string[];
+	listFiles(): ConfigFiles;
+	hasMounted(file: string): boolean;
+}
+
+export function listProxies(kind: ProxyKind): readonly ProxyProcess[] {
+	const ownNetwork = findNetworkNumber("self");
+	if (ownNetwork === undefined) return [];
 
 	const read = (pid: string, name: string) => readFromProc(() => readFileSync(`/proc/${pid}/${name}`, "utf8")) ?? "";
-	const proxies = readdirSync("/proc").filter((pid) => /^\d+$/.test(pid) && read(pid, "comm").startsWith(kind));
-	const isLocal = (pid: string) => findNetworkNumber(pid) === ownNetwork;
-
 	const mountsOf = (pid: number | "self") => parseMounts(readProcFile(pid, "mountinfo"));
-	const hasMounted = (pid: string) => isMountedElsewhere(file, mountsOf("self"), mountsOf(Number(pid)));
-	const readsFile = (pid: string) => {
+	const pids = readdirSync("/proc").filter((pid) => /^\d+$/.test(pid) && read(pid, "comm").startsWith(kind));
+
+	return pids.map((pid) => {
 		const directory = readFromProc(() => readlinkSync(`/proc/${pid}/cwd`));
 		const paths = listConfigPaths(kind, read(pid, "cmdline"), directory);
-		if (kind === "nginx") return paths.some((main) => isReadByNginx(file, main));
+		return {
+			isLocal: findNetworkNumber(pid) === ownNetwork,
+			paths,
+			listFiles: () => listConfigFiles(kind, paths),
+			hasMounted: (file) => isMountedElsewhere(file, mountsOf("self"), mountsOf(Number(pid))),
+		};
+	});
+}
 
-		// A directory can also have a link to the file.
-		return paths.flatMap((path) => [path, join(path, basename(file))]).some((path) => findRealPath(path) === file);
-	};
+/** A path that does not exist is left out, because `listConfigPaths` returns each place where the file may be. */
+export function listConfigFiles(kind: ProxyKind, paths: readonly string[]): ConfigFiles {
+	const existing = paths.filter((path) => existsSync(path));
+	const lists = existing.map(kind === "nginx" ? listNginxFiles : listHaproxyFiles);
+	const isComplete = lists.every((list) => list.isComplete) && (paths.length === 0 || existing.length > 0);
+	return { paths: lists.flatMap((list) => list.paths), isComplete };
+}
 
-	if (!proxies.some((pid) => isLocal(pid) && readsFile(pid))) return seen.none;
-	return proxies.some((pid) => !isLocal(pid) && hasMounted(pid)) ? seen.inContainer : seen.local;
+function listHaproxyFiles(path: string): ConfigFiles {
+	const files = readConfigText(path) === undefined ? expand(join(path, "*.cfg")) : [path];
+	const paths = files.flatMap((file) => findRealPath(file) ?? []);
+	return { paths, isComplete: paths.length === files.length };
 }
 
 /** Returns whether another process has a mount of the file, or of a directory above it, that this process lacks. */

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { isReadByNginx } from "./nginx-includes.ts";
+import { listNginxFiles } from "./nginx-includes.ts";
 
 test.each([
 	["nginx.conf", true],
@@ -25,5 +25,5 @@ test.each([
 	}
 	symlinkSync(join(dir, "elsewhere/site"), join(dir, "enabled/link"));
 
-	expect(isReadByNginx(join(dir, name), join(dir, "nginx.conf"))).toBe(isRead);
+	expect(listNginxFiles(join(dir, "nginx.conf")).paths.includes(join(dir, name))).toBe(isRead);
 });

@@ -25,6 +25,7 @@ it.each([
 		haproxy: { problem() {} },
 		health: { restarts: () => 0, listFailing: () => [], hasDenial: () => false },
 		nginx: { problem() {} },
+		unreadFiles: { problem() {} },
 		watches: { size: () => 0 },
 	};
 	const config = loadConfigText(text, "test");

@@ -9,6 +9,7 @@ import type { SourceWatch } from "../render/hot-reload.ts";
 import type { RenderingDependencies } from "../render/recorder.ts";
 import type { ChangeTimes } from "../report/change-times.ts";
 import type { NginxWatch } from "../report/nginx-watch.ts";
+import type { UnreadFiles } from "../report/unread-files.ts";
 import type { WatchHealth } from "../report/watch-health.ts";
 import type { Runner, Watches } from "../runner/index.ts";
 import type { Source } from "../sources/agent-client.ts";
@@ -58,6 +59,7 @@ export interface PreparedSession extends Dependencies, LoadedUnits {
 	readonly program: Supervisor;
 	readonly health: WatchHealth;
 	readonly nginx: NginxWatch;
+	readonly unreadFiles: UnreadFiles;
 	readonly watches: SessionWatches;
 	readonly runner: Runner;
 	/** Set while the template sources are being watched. */

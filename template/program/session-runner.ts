@@ -3,6 +3,7 @@ import { createExecMark } from "../process/attempt-marks.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import { logWithExcerpt } from "../render/source-excerpt.ts";
 import { createNginxWatch } from "../report/nginx-watch.ts";
+import { watchUnreadFiles } from "../report/unread-files.ts";
 import { createWatchHealth } from "../report/watch-health.ts";
 import { createRunner, type RunnerTemplate } from "../runner/index.ts";
 import type { Unit } from "../units/unit.ts";
@@ -22,11 +23,14 @@ export function createRunnerAndWatches(
 	templates: readonly RunnerTemplate[],
 	program: Supervisor,
 	options: SessionOptions,
-): Pick<PreparedSession, "health" | "nginx" | "watches" | "runner"> {
+): Pick<PreparedSession, "health" | "nginx" | "unreadFiles" | "watches" | "runner"> {
 	const { config, log, haproxy, balancer } = deps;
 
 	const health = createWatchHealth(nodeClock.nowMs);
-	const nginx = createNginxWatch(units.flatMap(({ members }) => members.map((each) => each.config.destination)));
+	const destinations = units.flatMap(({ members }) => members.map((each) => each.config.destination));
+	const nginx = createNginxWatch(destinations);
+	// A balancer runs its proxy itself.
+	const unreadFiles = watchUnreadFiles(balancer === undefined ? destinations : [], nodeClock);
 	// The watches and the runner refer to each other, but the watches do not call the runner until it exists.
 	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
 
@@ -65,6 +69,7 @@ export function createRunnerAndWatches(
 			const runs = (isFirst || changed) && !isSkipped;
 			const error = await (runs ? haproxy.aroundExec(notify, programEnd.signal) : notify());
 			nginx.look();
+			unreadFiles.noteChange();
 			return error;
 		},
 		// The run at the start may wait for a unit that systemd starts only after this one.
@@ -84,7 +89,7 @@ export function createRunnerAndWatches(
 		onDebug: (message) => log.debug(`(runner) ${message}`),
 	});
 
-	return { health, nginx, watches, runner };
+	return { health, nginx, unreadFiles, watches, runner };
 }
 
 /** Returns the destinations of the templates that use `pkiCert`. */

@@ -1,0 +1,93 @@
+import { existsSync, statSync } from "node:fs";
+import { dirname } from "node:path";
+import type { Clock } from "../../lib/env/index.ts";
+import { findRealPath, listProxies, type ProxyKind, type ProxyProcess, readConfigText } from "../dependencies/index.ts";
+
+/** The processes are listed at most this often, so that the search stays off the path of a change. */
+const intervalMs = 5_000;
+
+/** What makes a file a configuration of each proxy, and not a certificate, a map or a list of passwords. */
+const configPatterns: Readonly<Record<ProxyKind, RegExp>> = {
+	haproxy: /^(?:frontend|backend|listen)[ \t]+[\w.:-]+[ \t]*$/m,
+	nginx: /^[ \t]*(?:server|upstream[ \t]+[\w.-]+)[ \t]*\{/m,
+};
+
+/** Notices a generated file that lies among the configuration of a running proxy, which does not read it. */
+export interface UnreadFiles {
+	/** Call it after the commands have run. */
+	noteChange(): void;
+	problem(): string | undefined;
+	affects(destination: string): boolean;
+}
+
+export function watchUnreadFiles(
+	destinations: readonly string[],
+	clock: Pick<Clock, "monotonicMs">,
+	findProxies: (kind: ProxyKind) => readonly ProxyProcess[] = listProxies,
+): UnreadFiles {
+	let problems = new Map<string, string>();
+	/** When each file was written, as seen after the first commands. A change of servers can write it without them. */
+	const firstWrites = new Map<string, number>();
+	let hasChanged = false;
+	let searchedAtMs = Number.NEGATIVE_INFINITY;
+
+	function search(): ReadonlyMap<string, string> {
+		if ((!hasChanged && problems.size === 0) || clock.monotonicMs() - searchedAtMs < intervalMs) return problems;
+		hasChanged = false;
+		searchedAtMs = clock.monotonicMs();
+
+		problems = new Map();
+		for (const kind of ["haproxy", "nginx"] as const) {
+			const files = [...firstWrites].filter(([path]) => isConfig(kind, path));
+			const proxies = files.length === 0 ? [] : findProxies(kind);
+			const ownFiles = new Set(files.map(([path]) => findRealPath(path)));
+			for (const [file, writtenAtMs] of files) {
+				// A command that copies or converts the file makes the result newer.
+				const isCopy = (path: string) =>
+					!ownFiles.has(path) && changedAtMs(path) >= writtenAtMs && isConfig(kind, path);
+				const main = findNeighbour(file, proxies, isCopy);
+				if (main === undefined) continue;
+				problems.set(file, `${kind} loads ${main}, and not ${file}; correct the destination, or include that file`);
+			}
+		}
+		return problems;
+	}
+
+	return {
+		noteChange() {
+			hasChanged = true;
+			for (const path of destinations)
+				if (!firstWrites.has(path) && existsSync(path)) firstWrites.set(path, changedAtMs(path));
+		},
+		problem: () => search().values().next().value,
+		affects: (destination) => problems.has(destination),
+	};
+}
+
+/** Returns the main file of a proxy in whose directory the file lies, if it is certain that no proxy gets its text. */
+function findNeighbour(
+	destination: string,
+	proxies: readonly ProxyProcess[],
+	isCopy: (path: string) => boolean,
+): string | undefined {
+	const file = findRealPath(destination);
+	if (file === undefined) return undefined;
+
+	const local = proxies.filter(({ isLocal }) => isLocal);
+	const main = local.flatMap(({ paths }) => paths).find((path) => file.startsWith(`${findRealPath(dirname(path))}/`));
+	if (main === undefined) return undefined;
+
+	const mayRead = (proxy: ProxyProcess) => {
+		const { paths, isComplete } = proxy.listFiles();
+		return !isComplete || paths.includes(file) || paths.some(isCopy);
+	};
+	return local.some(mayRead) || proxies.some((proxy) => proxy.hasMounted(file)) ? undefined : main;
+}
+
+function isConfig(kind: ProxyKind, path: string): boolean {
+	return configPatterns[kind].test(readConfigText(path) ?? "");
+}
+
+function changedAtMs(path: string): number {
+	return statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0;
+}
