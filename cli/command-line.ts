@@ -48,6 +48,10 @@ export const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Check ports, DNS and clocks",
 		load: async () => (await import("./commands/doctor.ts")).doctor,
 	},
+	edge: {
+		summary: "Change or upgrade disco-edge without downtime",
+		load: async () => (await import("./commands/edge.ts")).edge,
+	},
 	event: { summary: "Send an event to the agents", load: async () => (await import("./commands/event.ts")).event },
 	exec: { summary: "Run a command on the agents", load: async () => (await import("./commands/exec.ts")).exec },
 	"force-leave": {

@@ -10,6 +10,7 @@ it.each([
 	["disco acl set-agent-token -http-addr=:1 agent abc", "disco acl set-agent-token -http-addr=:1 agent <hidden>"],
 	["disco acl set-agent-token agent abc -http-addr=:1", "disco acl set-agent-token agent <hidden> <hidden>"],
 	["disco cluster join disco-join-1-abc", "disco cluster join disco-join-1-<hidden>"],
+	["disco edge set A=secret B= C", "disco edge set A=<hidden> B= C"],
 	["disco acl set-agent-token agent @file", undefined],
 	["disco kv get -token-file=f token", undefined],
 	["disco kv put a token", undefined],

@@ -5,10 +5,11 @@ import { hideSecretFields } from "../status/hide-secrets.ts";
  * title, because all users of the machine can see a running command's arguments in the process list.
  */
 export function titleWithoutSecrets(words: readonly string[]): string | undefined {
-	// Hide the values of secret options, and join tokens.
-	const hidden = (hideSecretFields(words) as readonly string[]).map((word) =>
-		word.replace(/(disco-join-\d+-)[\w-]+/, "$1<hidden>"),
-	);
+	// Hide the values of secret options and of `edge set`, and join tokens.
+	const setsVariables = words.some((word, position) => word === "edge" && words[position + 1] === "set");
+	const hidden = (hideSecretFields(words) as readonly string[])
+		.map((word) => word.replace(/(disco-join-\d+-)[\w-]+/, "$1<hidden>"))
+		.map((word) => (setsVariables ? word.replace(/^(\w+=).+/s, "$1<hidden>") : word));
 
 	// In `set-agent-token TYPE TOKEN`, the secret is a positional argument. Options can appear before and after it, so
 	// hide every word that follows TYPE.

@@ -75,9 +75,9 @@ it("the index of the internals lists each of their pages", () => {
 	expect(internals.filter((page) => page !== index && !listed.includes(page))).toEqual([]);
 });
 
-// The tests with Docker run the commands of docs/start/domains.md.
-it("the README and the guides start disco-edge like docs/start/domains.md", () => {
-	const guide = "docs/start/domains.md";
+// The tests with Docker run the command of docs/topics/install.md.
+it("the README and the guides start disco-edge like docs/topics/install.md", () => {
+	const guide = "docs/topics/install.md";
 	const run = findPageCommand(guide, "docker run");
 	const withoutAcme = run.replace(/ -e DISCO_ACME_EMAIL=\S+/, "");
 	expect(findPageCommand("README.md", "docker run")).toBe(withoutAcme);

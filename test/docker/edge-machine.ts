@@ -41,9 +41,9 @@ export function edgeMachine(
 		docker,
 		disco,
 		get,
-		/** Runs the command in docs/start/domains.md. `options` replace its socket and its ACME address. */
+		/** Runs the command in docs/topics/install.md. `options` replace its socket and its ACME address. */
 		start(words: readonly string[] = [], options = socketOptions) {
-			const line = findPageCommand("docs/start/domains.md", "docker run").replace(
+			const line = findPageCommand("docs/topics/install.md", "docker run").replace(
 				/ -v \S+docker.sock| -e DISCO_ACME_EMAIL=\S+/g,
 				"",
 			);

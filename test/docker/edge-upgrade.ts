@@ -42,7 +42,7 @@ export async function waitForLog(machine: EdgeMachine, container: string, text: 
 	await eventually(`${container} logs "${text}"`, async () => (await log()).split(text).length > count, 90_000);
 }
 
-/** Follows docs/topics/upgrade.md. */
+/** Follows docs/reference/edge.md#the-handover. */
 export async function upgrade(machine: EdgeMachine): Promise<void> {
 	await machine.docker("rename", "disco", "disco-old");
 	await machine.start();

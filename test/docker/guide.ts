@@ -13,6 +13,7 @@ export function adapt(script: string): string {
 		.replaceAll(/\\\n */g, "")
 		.replaceAll("-v /var/run/docker.sock:/var/run/docker.sock", "$(on_this_machine)")
 		.replaceAll("-e DISCO_ACME_EMAIL=me@example.com", "")
+		.replaceAll("edge set DISCO_ACME_EMAIL=me@example.com", "edge set DISCO_ACCESS_LOG=false")
 		.replaceAll("shop.example.com", "shop.test")
 		.replaceAll("/usr/local", "~/local")
 		.replaceAll(/^until .*; do /gm, "deadline=$((SECONDS + 120))\n$&test $SECONDS -lt $deadline; ");

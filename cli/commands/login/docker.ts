@@ -4,12 +4,10 @@ import { pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../../command.ts";
+import { edgeProfileFile, isEdgeImage } from "../edge/image.ts";
 import { writeProfile } from "../profile.ts";
 import { fetchTokenKind, reportLogin, requireReplaceableProfile } from "./profiles.ts";
 
-/** The value of XDG_CONFIG_HOME in the disco-edge image. */
-const configDir = "/data/agent/config";
-const profileFile = `${configDir}/disco/profile.json`;
 const timeoutMs = 30_000;
 const retryMs = 500;
 
@@ -58,7 +56,7 @@ async function requireEdgeContainer(container: string, io: CommandIo): Promise<v
 	);
 	const { State, Config, HostConfig } = JSON.parse(text) as InspectedContainer;
 
-	if (!Config.Env?.includes(`XDG_CONFIG_HOME=${configDir}`))
+	if (!isEdgeImage(Config))
 		throw loginError(`container "${container}" is not disco-edge; specify the correct container with -container`);
 	if (!State.Running) throw loginError(`container "${container}" is not running; run: docker start ${container}`);
 	if (HostConfig.NetworkMode !== "host")
@@ -86,12 +84,12 @@ async function waitForProfile(container: string, io: CommandIo) {
 }
 
 async function readContainerProfile(container: string, io: CommandIo): Promise<Profile> {
-	const text = await runDocker(["exec", "--", container, "cat", profileFile], io);
+	const text = await runDocker(["exec", "--", container, "cat", edgeProfileFile], io);
 	try {
 		return JSON.parse(text.trim()) as Profile;
 	} catch {
 		// Discard the parser's error, because its message would quote the token.
-		throw loginError(`${profileFile} in the container is not JSON`);
+		throw loginError(`${edgeProfileFile} in the container is not JSON`);
 	}
 }
 
