@@ -144,10 +144,11 @@ export class Balancer {
 		const known = claims.get(key);
 		if (known !== undefined) return known;
 
-		const { id: ID, name: Name, address: Address, port: Port, meta: Meta } = service;
+		const { id: ID, name: Name, address: Address, lease, port: Port, meta: Meta } = service;
 		const indexes = { CreateIndex: claims.size, ModifyIndex: claims.size };
 		const health = { Status: "passing", Failing: "", Weights: { Passing: 1, Warning: 1 } } as const;
-		const made = parseClaims({ Node: "node", ID, Name, Address, Port, Meta, Tags: [], ...indexes, ...health }, false);
+		const place = { Node: "node", Address, Port, ...(lease && { Lease: lease }) };
+		const made = parseClaims({ ...place, ID, Name, Meta, Tags: [], ...indexes, ...health }, false);
 		claims.set(key, made);
 		return made;
 	}

@@ -26,6 +26,8 @@ export interface Container extends Labels {
 	readonly name: string;
 	readonly site: Site;
 	readonly address: string;
+	/** The address at which HAProxy reaches it: its lease, if containers have one. */
+	readonly target: string;
 	readonly startedMs: number;
 	readonly listensFromMs: number;
 	stoppedMs: number;
@@ -48,6 +50,11 @@ export class Containers {
 		return [...this.byAddress.values()].filter((container) => container.site === site);
 	}
 
+	/** Returns the running container at which a connection to an address or a lease arrives. */
+	reachedAt(address: string): Container | undefined {
+		return this.byAddress.get(address) ?? [...this.byAddress.values()].find(({ target }) => target === address);
+	}
+
 	/** Starts a container. By default, it gets the next name in sequence. */
 	start(
 		site: Site,
@@ -59,9 +66,10 @@ export class Containers {
 		while (this.byAddress.has(`172.17.0.${number}`)) number++;
 
 		const address = `172.17.0.${number}`;
+		const target = world.hasLeases ? `244.0.${this.history.length >> 8}.${this.history.length & 255}` : address;
 		const listensFromMs = world.nowMs + world.pick([0, 0, 300, 2_500]);
 		const times = { startedMs: world.nowMs, listensFromMs, stoppedMs: Infinity };
-		const container = { name, site, address, isProtected, compresses, hasApi, ...times };
+		const container = { name, site, address, target, isProtected, compresses, hasApi, ...times };
 		world.trace?.(`EVENT start ${JSON.stringify({ ...container, site: undefined })}`);
 
 		this.byAddress.set(address, container);
@@ -80,9 +88,10 @@ export class Containers {
 
 	/** Returns what the registrator reports. */
 	services(): readonly ContainerService[] {
-		return [...this.byAddress.values()].flatMap(({ name, site, address, isProtected, compresses, hasApi }) => {
+		return [...this.byAddress.values()].flatMap(({ name, site, address, target, isProtected, compresses, hasApi }) => {
 			const service = (suffix: string, url: string, allows: boolean): ContainerService => ({
 				...{ id: name + suffix, name: site.name + suffix, address, port: 80, status: "passing" },
+				...(target !== address && { lease: target }),
 				meta: {
 					route: url.slice(0, -1),
 					...(allows && { route_allow: "10.0.0.0/8" }),

@@ -31,7 +31,8 @@ function routeDifference({ containers }: Scene, worker: Worker, site: Site): str
 
 	for (const url of urlsOf(site)) {
 		const backend = worker.lookUp(url) ?? "";
-		const [has, wanted] = [addresses(activeServers(worker, backend)), addresses(running)];
+		const has = addresses(activeServers(worker, backend));
+		const wanted = addresses(running.map(({ target }) => ({ address: target })));
 		if (has !== wanted) return `${url} leads to ${has} instead of ${wanted}`;
 
 		const isProtected = running.some((container) => protects(container, url));

@@ -49,7 +49,7 @@ export class Isolation {
 				const backend = worker.lookUp(url) ?? "";
 
 				for (const server of activeServers(worker, backend)) {
-					const reached = this.#scene.containers.byAddress.get(server.address);
+					const reached = this.#scene.containers.reachedAt(server.address);
 					if (reached === undefined) continue;
 					const isForeign = reached.site !== site;
 					if (!isForeign && (!protects(reached, url) || worker.protectedBackends.has(backend))) continue;
@@ -65,13 +65,13 @@ export class Isolation {
 
 	/**
 	 * Returns until when a leak is tolerated. It is tolerated only if the server belongs to a previous container at that
-	 * address.
+	 * address, and containers have no leases.
 	 */
 	#toleratedUntilMs({ server, reached }: Leak): number {
 		const { world, containers } = this.#scene;
 		const isNamedAfter = ({ name }: Container) => server.name.replace("-admin", "").startsWith(`${name}.`);
 		const previous = containers.history.filter((each) => each !== reached && each.address === reached.address);
-		if (!previous.some(isNamedAfter)) return -Infinity;
+		if (world.hasLeases || !previous.some(isNamedAfter)) return -Infinity;
 
 		// The fence cannot tell the servers of a recreated container from its previous ones, so it leaves them to the
 		// balancer.

@@ -18,9 +18,9 @@ export interface Outcome {
 	readonly simulatedMs: number;
 }
 
-/** Runs disco-edge from its start to its stop, with the events and faults of one seed. */
+/** Runs disco-edge from its start to its stop, with the events and faults of one seed. Every third has leases. */
 export async function runSeed(seed: number, trace?: Trace): Promise<Outcome> {
-	const scene = createScene(seed, trace);
+	const scene = createScene(seed, trace, seed % 3 === 0);
 	const steps = await runSteps(scene, play(scene));
 	return { violation: scene.world.violation, excuses: scene.world.excuses, steps, simulatedMs: scene.world.nowMs };
 }

@@ -7,8 +7,8 @@ import { World } from "./world.ts";
 
 export type Trace = (line: string) => void;
 
-export function createScene(seed: number, trace?: Trace): Scene {
-	const world = new World(seed, trace);
+export function createScene(seed: number, trace?: Trace, hasLeases = false): Scene {
+	const world = new World(seed, trace, hasLeases);
 	const edge = new Edge(world);
 	const report = () => world.clock.after(world.between(1, 50), () => edge.containersChanged(containers.services()));
 	const containers: Containers = new Containers(world, report);

@@ -162,7 +162,7 @@ export class Visitors {
 
 			if (tried !== undefined && this.#listens(tried)) {
 				const isNewServer = !addressesBefore.includes(`${tried.name} ${tried.address}`);
-				const hasWaitedForIt = (containers.byAddress.get(tried.address)?.startedMs ?? 0) > sinceMs;
+				const hasWaitedForIt = (containers.reachedAt(tried.address)?.startedMs ?? 0) > sinceMs;
 				if (isNewServer && hasWaitedForIt && worker.lookUp(url) !== backend)
 					world.fail(`right container: ${url} reaches ${backend}/${tried.name}, although it has left that backend`);
 				return true;
@@ -185,6 +185,6 @@ export class Visitors {
 
 	#listens({ address }: ModelServer): boolean {
 		const { world, containers } = this.#scene;
-		return (containers.byAddress.get(address)?.listensFromMs ?? Infinity) <= world.nowMs;
+		return (containers.reachedAt(address)?.listensFromMs ?? Infinity) <= world.nowMs;
 	}
 }

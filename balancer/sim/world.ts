@@ -27,8 +27,10 @@ export class World {
 	violation: string | undefined;
 	readonly excuses: Excuse[] = [];
 	readonly trace: ((line: string) => void) | undefined;
+	readonly hasLeases: boolean;
 
-	constructor(seed: number, trace?: (line: string) => void) {
+	constructor(seed: number, trace?: (line: string) => void, hasLeases = false) {
+		this.hasLeases = hasLeases;
 		this.random = fakeRandom(seed);
 		this.trace = trace && ((line) => trace(`${String(this.nowMs).padStart(6)} ${line}`));
 		this.latencyMs = this.pick([1, 1, 10, 40]);
