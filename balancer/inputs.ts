@@ -178,7 +178,11 @@ export class Inputs {
 	/** Combines the results of `compileRoutes` and `requestResources` into the desired state. It starts no work. */
 	desiredState({ input, table }: CompiledRoutes, resources: RouteResources): DesiredState {
 		const { webPorts } = this;
-		const machine = { ...this.machine.state, ...(webPorts?.isOpen === false && { hasClosedWebPorts: true as const }) };
+		const machine = {
+			...this.machine.state,
+			...(webPorts?.isOpen === false && { hasClosedWebPorts: true as const }),
+			...(this.sources.local?.hasLeases && { hasLeases: true as const }),
+		};
 		// The first HAProxy does not start while a public route waits for its port, so that the health check fails.
 		const isFirstStart = this.#config.waitsForPorts && !this.#proxy.hasStarted;
 		const hasPorts = this.machine.hasPorts && !(isFirstStart && webPorts?.problem !== undefined);

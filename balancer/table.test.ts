@@ -4,7 +4,7 @@ import { withScope } from "./inside/claims.ts";
 import { parseUsers } from "./options/auth-users.ts";
 import { buildBackend, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
-import { buildSnapshot } from "./proxy/snapshot.ts";
+import { buildSnapshot, type Snapshot } from "./proxy/snapshot.ts";
 import { bypassWarnings } from "./report/bypasses.ts";
 import { inUsePredicate } from "./routes/in-use.ts";
 import type { RouteInstance } from "./routes/instance.ts";
@@ -421,3 +421,31 @@ function entriesBeforeReload(table: RouteTable) {
 	const snapshot = buildSnapshot({ table, users, instancesOf: () => [], certificates }, undefined);
 	return mapEntries(snapshot, { backends: new Map(), entries: new Map() }, { httpPort: 80, httpsPort: 443 });
 }
+
+describe("whether a backend uses real addresses", () => {
+	const labels = { route: "a.test" };
+	const leased = instance("web", labels, { Lease: "244.0.0.1" });
+	const unpublished = instance("web", labels, { Node: "n2", Port: 0 });
+	const published = instance("web", labels, { Node: "n2" });
+
+	/** Returns the result after each list of instances. */
+	function follow(...steps: readonly (readonly RouteInstance[])[]) {
+		const certificates = { certificates: new Map(), problems: new Map(), thumbprint: undefined };
+		let snapshot: Snapshot | undefined;
+
+		return steps.map((instances) => {
+			const table = buildTestTable(instances, snapshot?.table);
+			snapshot = buildSnapshot({ table, users, instancesOf: () => [], certificates }, snapshot);
+			return snapshot.backends.get(1)?.backend.usesRealAddresses;
+		});
+	}
+
+	test("one published port among leases and the link is enough", () => {
+		expect(follow([leased, unpublished], [leased, unpublished, published], [leased])).toEqual([false, true, false]);
+	});
+
+	test("the restart of a route's only instance changes nothing, and so needs no reload", () => {
+		expect(follow([published], [], [published])).toEqual([true, true, true]);
+		expect(follow([leased], [], [leased])).toEqual([false, false, false]);
+	});
+});

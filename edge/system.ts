@@ -11,7 +11,7 @@ import { containerId } from "./handover/history.ts";
 import { type LineSockets, nodeLineSockets } from "./handover/line-sockets.ts";
 import { type HaproxySystem, nodeHaproxySystem } from "./haproxy/system.ts";
 import { probeAgent } from "./health.ts";
-import { edgeRegistrator } from "./registrator.ts";
+import { edgeRegistrator, expectsLeases } from "./registrator.ts";
 import { type EdgeSettings, parseEdgeSettings } from "./settings.ts";
 import type { Probe } from "./supervisor.ts";
 
@@ -38,6 +38,7 @@ export interface EdgeSystem {
 	readonly haproxyClient: HaproxyClient;
 	readonly agent: AgentQueries;
 	readonly registrator: typeof edgeRegistrator;
+	readonly expectsLeases: typeof expectsLeases;
 	/** Parses the container's arguments and environment. Errors: `USAGE`, `OPTION_INVALID`. */
 	readonly readSettings: () => EdgeSettings;
 	readonly checkSettings: typeof checkEdge;
@@ -65,6 +66,7 @@ export function nodeEdgeSystem(args: readonly string[], env: Environment): EdgeS
 			probe: probeAgent,
 		},
 		registrator: edgeRegistrator,
+		expectsLeases,
 		readSettings: () => parseEdgeSettings(args, env),
 		checkSettings: checkEdge,
 		gatewayAddress,

@@ -27,6 +27,17 @@ export interface RouteBackend {
 	readonly serverLine: string;
 	/** The instances that outlier ejection has taken out of rotation. */
 	readonly ejected?: Ejected;
+	/** Whether HAProxy may connect to an instance at an address that is neither a lease nor the mTLS link. */
+	readonly usesRealAddresses?: boolean;
+}
+
+/**
+ * Returns `usesRealAddresses` for a backend with these instances. A change needs a reload, so a container on another
+ * machine counts by its published port and not by the state of the link, and `previous` stays while all are down.
+ */
+export function usesRealAddresses(instances: readonly RouteInstance[], previous: RouteBackend | undefined): boolean {
+	if (instances.some(({ Lease, Port }) => Lease === undefined && Port !== 0)) return true;
+	return previous?.usesRealAddresses === true && instances.every(({ Status }) => Status === "critical");
 }
 
 /**

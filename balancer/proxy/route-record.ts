@@ -46,6 +46,7 @@ export function routeRecord(backend: RouteBackend, route?: Route, context = empt
 		Private: route !== undefined && isPrivate(route),
 		Protected: route !== undefined && isProtected(route.options),
 		...options,
+		UsesRealAddresses: backend.usesRealAddresses === true,
 		Servers: servers
 			.filter((server) => !isGrpcServer(server))
 			.map((server) => ({

@@ -7,7 +7,7 @@ import { buildDeliveries, type Deliveries } from "../link/servers.ts";
 import type { OptionContext } from "../options/option.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
-import { buildBackend, buildServers, plainBackendName, type RouteBackend } from "./backends.ts";
+import { buildBackend, buildServers, plainBackendName, type RouteBackend, usesRealAddresses } from "./backends.ts";
 import type { Ejected } from "./ejected-servers.ts";
 
 /** The complete desired state of the balancer at one moment. */
@@ -56,7 +56,14 @@ export function buildSnapshot(
 		const hasSameUsers = route.options.auth === undefined || previous?.context.users === users;
 		const isUnchanged = before?.route === route && hasSameUsers && before.backend.ejected === ejected;
 
-		const served = isUnchanged ? before : { route, backend: buildBackend(route, context, ejected) };
+		const build = () => {
+			const instances = route.claims.map(({ instance }) => instance);
+			return {
+				...buildBackend(route, context, ejected),
+				usesRealAddresses: usesRealAddresses(instances, before?.backend),
+			};
+		};
+		const served = isUnchanged ? before : { route, backend: build() };
 		backends.set(route.number, served);
 		if (!isDeploying?.(route.address) || !waitsForDeployment(route)) continue;
 
@@ -69,6 +76,7 @@ export function buildSnapshot(
 			name: plainBackendName(number),
 			servers: buildServers(instancesOf(service), "http", context),
 			serverLine: "",
+			usesRealAddresses: usesRealAddresses(instancesOf(service), previous?.backends.get(number)?.backend),
 		};
 		backends.set(number, { route: undefined, backend });
 	}

@@ -145,6 +145,7 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		LinkPeers: link?.known ?? [],
 		LinkHTTPServers: linkServerLines("link_http"),
 		LinkTCPServers: linkServerLines("link_tcp"),
+		HasLeases: machine?.hasLeases === true,
 		HasCallers: inside !== undefined,
 		Gateway: inside?.gateway ?? "",
 		InsidePorts: inside?.ports.map(String) ?? [],

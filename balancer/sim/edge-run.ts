@@ -114,6 +114,7 @@ export class EdgeRun {
 			sockets: this.#sockets,
 			processes: this.#processes(),
 			haproxy: this.#haproxySystem(),
+			expectsLeases: () => world.hasLeases,
 			haproxyClient: faultyClient(world, "process 1", clock),
 			agent: this.#agentQueries(),
 			registrator: (hooks) => ({ name: "registrator", run: (stop) => this.#runRegistrator(hooks, stop) }),

@@ -26,6 +26,8 @@ export interface MachineState {
 	readonly nginxProxyFiles: NginxProxyFiles;
 	/** Set while disco-edge leaves the ports for HTTP and HTTPS alone. */
 	readonly hasClosedWebPorts?: true;
+	/** Set if this machine gives leases to its containers. */
+	readonly hasLeases?: true;
 }
 
 interface Dependencies {

@@ -84,6 +84,8 @@ export interface LocalContainers {
 	readonly existing?: readonly string[] | undefined;
 	/** The address to which `host-gateway` resolves in containers. */
 	readonly gateway?: string | undefined;
+	/** Whether this machine gives leases. A container still lacks one while they do not work. */
+	readonly hasLeases?: boolean;
 }
 
 /**

@@ -115,10 +115,14 @@ function isUp({ name }: Device): boolean {
 	}
 }
 
-async function runNft(script: string): Promise<void> {
+/** Returns whether this process has the capability NET_ADMIN. */
+export function mayChangeNetwork(): boolean {
 	const [, effective = "0"] = /^CapEff:\s*(\w+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
-	if ((BigInt(`0x${effective}`) & netAdmin) === 0n)
-		throw new DiscoError("LEASES_NOT_PERMITTED", "the capability NET_ADMIN is missing");
+	return (BigInt(`0x${effective}`) & netAdmin) !== 0n;
+}
+
+async function runNft(script: string): Promise<void> {
+	if (!mayChangeNetwork()) throw new DiscoError("LEASES_NOT_PERMITTED", "the capability NET_ADMIN is missing");
 
 	// nft reads a script from a pipe, but refuses the socket that Node would give it.
 	await run("sh", ["-c", "cat | nft -f -"], script, "nft");
