@@ -20,6 +20,8 @@ export function prepareSampleRuns(
 	writeFileSync(source, template);
 	const secrets = join(dir, "secrets.ctmpl");
 	writeFileSync(secrets, '{{ with secret "secret/a" }}{{ .Data.data.a | sprig_quote }}{{ end }}');
+	const handlebars = join(dir, "a.hbs");
+	writeFileSync(handlebars, '{{#each (service "a")}}{{#if Port}}{{Address}}:{{Port}}{{/if}}{{/each}}{{key "a"}}');
 
 	const vault = ["-vault-addr", `http://${address}`, "-vault-token=sample", "-vault-retry=false"];
 	const agent = `-http-addr=${address}`;
@@ -32,6 +34,7 @@ export function prepareSampleRuns(
 		"disco-template": [
 			["-once", "-consul-addr", address, "-template", `${source}:${join(dir, "a")}`],
 			["-once", ...vault, "-template", `${secrets}:${join(dir, "b")}`],
+			["-once", "-consul-addr", address, "-template", `${handlebars}:${join(dir, "c")}`],
 			["balancer", "-h"],
 		],
 		"disco-env": [["-once", "-consul-addr", address, "-prefix", "a", "true"]],
