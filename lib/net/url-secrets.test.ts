@@ -25,7 +25,9 @@ it("hides the secrets of every URL in a text and leaves the rest alone", () => {
 	);
 });
 
-it("takes linear time", () => {
-	const text = "://a:".repeat(200_000);
-	expect(hideUrlSecrets(text)).toBe(text);
+// Each text makes an expression without its anchor or its limits try every position, which would not end for hours.
+it.each(["://a:", "a:", "a", "?token", ":"])("finds a password after two million times %j", (piece) => {
+	const start = `://${piece.repeat(2_000_000)} `;
+	const hidden = hideUrlSecrets(`${start}http://ann:hush@host/?token=hush`);
+	expect(hidden.slice(start.length)).toBe("http://ann:***@host/?token=<hidden>");
 });

@@ -11,14 +11,18 @@ const cases: EngineRequest[] = readdirSync(dir)
 
 describe("the text of a parsed template", () => {
 	const texts = cases.filter((recorded) => recorded.options === undefined).map((recorded) => recorded.template);
+	// A text that ends in `{` before an action can only be written with a trim marker, which the tree does not keep.
+	const parsable = texts.filter((text) => !String(tryParse(text) ?? "{{{").includes("{{{"));
 
-	it.each(texts)("%j parses again to the same tree", (text) => {
-		const parsed = tryParse(text);
-		// A text that ends in `{` before an action can only be written with a trim marker, which the tree does not keep.
-		if (parsed === undefined || String(parsed).includes("{{{")) return;
-		const again = tryParse(String(parsed));
+	it("exists for most recorded templates", () => {
+		expect(parsable.length).toBeGreaterThan(0.75 * texts.length);
+	});
+
+	it.each(parsable)("%j parses again to the same tree", (text) => {
+		const parsed = parse({ name: "t", text, functions: engineFunctions });
+		const again = parse({ name: "t", text: String(parsed), functions: engineFunctions });
 		expect(String(again)).toBe(String(parsed));
-		expect(again?.templates).toEqual(parsed.templates);
+		expect(again.templates).toEqual(parsed.templates);
 	});
 });
 
@@ -26,7 +30,7 @@ function tryParse(text: string): ReturnType<typeof parse> | undefined {
 	try {
 		return parse({ name: "t", text, functions: engineFunctions });
 	} catch (error) {
-		expect(error).toBeInstanceOf(TemplateError);
+		if (!(error instanceof TemplateError)) throw error;
 		return undefined;
 	}
 }
