@@ -4,7 +4,7 @@ import { autopilotDefaults } from "../datacenter/index.ts";
 import type { AutopilotContent } from "../endpoints/index.ts";
 import type { ServerMember } from "../gossip/pool/index.ts";
 import type { Peer, Server } from "../raft/index.ts";
-import { callServer, isUnknownMethod, methods, requestRecoveries } from "../rpc/index.ts";
+import { callServer, methods, requestRecoveries } from "../rpc/index.ts";
 import { createAdmission, type LogProgress } from "./admission.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
@@ -164,7 +164,7 @@ function openRecoveryGuard(
 		async fetchReport(server) {
 			const timeoutMs = recoveriesTimeoutMs;
 			const connection = await connectAnonymously({ id: server.id, address: locate(server) }, timeoutMs);
-			return ifSupported(requestRecoveries(connection, { callerId: self.id, timeoutMs }, clock));
+			return requestRecoveries(connection, { callerId: self.id, timeoutMs }, clock);
 		},
 		onGivenUp,
 		clock,
@@ -367,14 +367,4 @@ function createServerQueries({ config, network, clock }: Dependencies) {
 	}
 
 	return { fetchPeers, fetchPeerIds, fetchProgress };
-}
-
-/** Returns another server's reply, or undefined if it runs an older version that does not support the method. */
-async function ifSupported<Response>(response: Promise<Response>): Promise<Response | undefined> {
-	try {
-		return await response;
-	} catch (error) {
-		if (isUnknownMethod(error)) return undefined;
-		throw error;
-	}
 }

@@ -20,7 +20,7 @@ interface OwnLog {
 }
 
 /** `reports` has the reply from each server's address. Other servers do not reply. */
-function setUp(log: OwnLog, reports: Record<string, Partial<RecoveryReport> | "too old">) {
+function setUp(log: OwnLog, reports: Record<string, Partial<RecoveryReport>>) {
 	const clock = new FakeClock();
 	const asked: string[] = [];
 	const givenUpBy: string[] = [];
@@ -33,7 +33,7 @@ function setUp(log: OwnLog, reports: Record<string, Partial<RecoveryReport> | "t
 			asked.push(id);
 			const report = reports[id];
 			if (report === undefined) throw new Error("no reply");
-			return report === "too old" ? undefined : { id, recoveryCount: 1, listsCaller: false, ...report };
+			return { id, recoveryCount: 1, listsCaller: false, ...report };
 		},
 		onGivenUp: ({ id }) => givenUpBy.push(id),
 		clock,
@@ -64,7 +64,6 @@ describe("a server that asks whether it was given up", () => {
 		["it has an empty log", { servers: [] }, { voter: {} }],
 		["only a non-voter or a stranger has recovered", { servers }, { replica: {}, stranger: {} }],
 		["another server runs at the voter's address", { servers }, { voter: { id: "stranger" } }],
-		["the voter is Consul or an older version", { servers }, { voter: "too old" }],
 		["the voter does not reply", { servers }, {}],
 	])("continues if %s", async (_, log, reports) => {
 		const { guard, givenUpBy } = setUp(log, reports);

@@ -28,8 +28,8 @@ export function createRecoveryGuard(parts: {
 	/** Returns the servers in this server's Raft configuration; none if the log is empty or has stopped. */
 	readonly servers: () => readonly Server[];
 	readonly term: () => number;
-	/** Returns a server's report, or undefined if it is too old to have one. Fails if it does not reply. */
-	readonly fetchReport: (server: Peer) => Promise<RecoveryReport | undefined>;
+	/** Returns a server's report. Fails if it does not reply, or if it is Consul. */
+	readonly fetchReport: (server: Peer) => Promise<RecoveryReport>;
 	/** Called with the voter that has continued without this server. */
 	readonly onGivenUp: (by: Peer) => void;
 	readonly clock: Clock;
@@ -48,7 +48,7 @@ export function createRecoveryGuard(parts: {
 		try {
 			const report = await fetchReport(voter);
 			// Another server may now run at the address, and the voter may have been removed in the meantime.
-			const isFromVoter = report?.id === voter.id && otherVoters().some(({ id }) => id === voter.id);
+			const isFromVoter = report.id === voter.id && otherVoters().some(({ id }) => id === voter.id);
 			if (isFromVoter && report.recoveryCount > ownCount() && !report.listsCaller) onGivenUp(voter);
 		} catch (error) {
 			logger.debug("failed to ask a server about recoveries", { server: voter.address, error: errorMessage(error) });

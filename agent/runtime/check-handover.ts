@@ -29,8 +29,7 @@ interface SavedChecks {
 	/** False only in the last write before a clean shutdown. */
 	readonly isRunning: boolean;
 	readonly statuses: readonly (readonly [checkId: string, status: CheckStatus])[];
-	/** Absent in the files of 0.6.0 and earlier. */
-	readonly ttlExpiries?: readonly (readonly [checkId: string, expiresAtMs: number])[];
+	readonly ttlExpiries: readonly (readonly [checkId: string, expiresAtMs: number])[];
 }
 
 export interface Handover {

@@ -15,7 +15,7 @@ function refusals(...lists: readonly Members[]): readonly string[] {
 	let others: Members = [];
 	let notify = () => {};
 	refuseOlderCluster({
-		members: () => [member("0.10.0:disco"), ...others],
+		members: () => [member("0.11.0:disco"), ...others],
 		onServersChanged: (listener) => {
 			notify = listener;
 		},
@@ -33,21 +33,21 @@ function refusals(...lists: readonly Members[]): readonly string[] {
 	return reasons;
 }
 
-const [old, last] = [member("0.8.0:disco"), member("0.9.0:disco")];
+const [old, last] = [member("0.9.0:disco"), member("0.10.0:disco")];
 
 it.each<[string, Members]>([
-	["0.8.0", [old, old, member("0.9.0:disco", "node")]],
+	["0.9.0", [old, old, member("0.10.0:disco", "node")]],
 	["0.1.0", [member("disco")]],
 ])("refuses servers of %s, and names the release to go through", (_, members) => {
-	expect(refusals([], members)).toEqual([expect.stringContaining("Upgrade every machine to 0.9.0 first")]);
+	expect(refusals([], members)).toEqual([expect.stringContaining("Upgrade every machine to 0.10.0 first")]);
 });
 
 it.each<[string, readonly Members[]]>([
 	["the last release", [[last, last]]],
-	["later releases", [[member("0.10.0:disco")]]],
+	["later releases", [[member("0.11.0:disco")]]],
 	["Consul", [[member("dae670fe")]]],
-	["an old client", [[member("0.8.0:disco", "node")]]],
-	["an old server that has failed", [[member("0.8.0:disco", "consul", "failed")]]],
+	["an old client", [[member("0.9.0:disco", "node")]]],
+	["an old server that has failed", [[member("0.9.0:disco", "consul", "failed")]]],
 	["one old server that is listed first", [[old, last]]],
 	["an old server that returns later, and is the only one left", [[last], [old]]],
 ])("accepts %s", (_, lists) => {
@@ -71,5 +71,5 @@ it.each([
 });
 
 it("waits for the first server, however long it knows only clients", () => {
-	expect(refusals([member("0.9.0:disco", "node")], [old])).toHaveLength(1);
+	expect(refusals([member("0.10.0:disco", "node")], [old])).toHaveLength(1);
 });

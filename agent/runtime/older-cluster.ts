@@ -2,7 +2,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 
 /** The oldest release whose agents can share a cluster with this one. */
-const oldestPeerVersion = "0.9.0";
+const oldestPeerVersion = "0.10.0";
 
 /** The members of a join arrive one by one, so the first server is judged together with those that follow it. */
 const settleMs = 100;

@@ -71,10 +71,7 @@ function markUnconfirmed(instance: RouteInstance): RouteInstance {
 	return { ...instance, Status: "critical", Failing: unconfirmedCheck.name };
 }
 
-/** 0.9.0 could set the second key on a forward auth service. After an upgrade, the catalog has it for a moment. */
-const uncomparedKeys: readonly string[] = [containerKey, "disco_unpublished_port"];
-
 function hasSameLabels({ Name, Tags, Meta }: RouteInstance, { name, tags = Tags, meta }: ContainerService): boolean {
-	const keys = Object.keys({ ...Meta, ...meta }).filter((key) => !uncomparedKeys.includes(key));
+	const keys = Object.keys({ ...Meta, ...meta }).filter((key) => key !== containerKey);
 	return Name === name && JSON.stringify(Tags) === JSON.stringify(tags) && keys.every((key) => Meta[key] === meta[key]);
 }

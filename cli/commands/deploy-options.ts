@@ -84,9 +84,6 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 		isDryRun: values["dry-run"] === true,
 		isJson: wantsJson(values.format),
 		selectionFlags: formatSelectionFlags(values),
-		fileOptions: (["f", "env-file", "profile"] as const).flatMap((name) =>
-			(values[name] ?? []).flatMap((value) => [`-${name}`, value]),
-		),
 		...taskDefaults,
 		...task,
 	};

@@ -42,8 +42,8 @@ function connect(abilities: object, hostCount = 1, warnings: string[] = []) {
 const withShell = it.skipIf(process.platform === "win32");
 
 withShell("accepts a host of 0.9.0, and refuses one of 0.8.0", async () => {
-	expect(await connect({ hasStatus: true, hasCoverage: true })).toMatchObject([{ node: "m1" }]);
-	await expect(connect({ hasStatus: true })).rejects.toThrow("older than 0.9.0");
+	expect(await connect({ hasCoverage: true })).toMatchObject([{ node: "m1" }]);
+	await expect(connect({})).rejects.toThrow("older than 0.9.0");
 });
 
 withShell("warns that a host of 0.10.0 cannot follow the files", async () => {
@@ -54,7 +54,7 @@ withShell("warns that a host of 0.10.0 cannot follow the files", async () => {
 });
 
 withShell("refuses a host of another cluster, and the same host twice", async () => {
-	const current = { hasStatus: true, hasCoverage: true };
+	const current = { hasCoverage: true };
 	await expect(connect({ ...current, clusterIds: ["2"] })).rejects.toThrow("different clusters");
 	await expect(connect(current, 2)).rejects.toThrow("the same machine");
 });

@@ -23,7 +23,7 @@ export interface HostResult {
 	readonly hasNewVariables: boolean;
 }
 
-export type CommandLine = Pick<Coverage, "IsRollback" | "FileOptions" | "DeployOptions">;
+export type CommandLine = Pick<Coverage, "IsRollback" | "DeployOptions">;
 
 /**
  * Returns the coverage after a command. A change on a machine that was up to date begins a new version, which all other

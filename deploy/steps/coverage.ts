@@ -48,10 +48,10 @@ async function store(
 	IsRollback: boolean,
 	{ journal, userOptions }: Session,
 ): Promise<void> {
-	const { fileOptions = [], build, pull, skipsDependencies } = userOptions;
+	const { build, pull, skipsDependencies } = userOptions;
 	const chosen = { "-build": build, "-pull": pull, "-no-deps": skipsDependencies };
 	const DeployOptions = Object.entries(chosen).flatMap(([option, isSet]) => (isSet ? option : []));
-	const command: CommandLine = { IsRollback, FileOptions: fileOptions, DeployOptions };
+	const command: CommandLine = { IsRollback, DeployOptions };
 
 	// No command can deploy a service that was renamed or removed, so its record must go.
 	const selected = targets.map(({ service }) => service.name);

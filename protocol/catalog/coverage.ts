@@ -24,8 +24,6 @@ export interface Coverage extends ImageVersion {
 	 */
 	readonly Settings: readonly string[];
 	readonly IsRollback: boolean;
-	/** The command's options that select the project's files, such as `-f` and its value. Only 0.9.0 reads them. */
-	readonly FileOptions: readonly string[];
 	/** The options that only `disco deploy` has, such as `-build`. */
 	readonly DeployOptions: readonly string[];
 }
@@ -60,7 +58,7 @@ export function isLeftBehind(
 export function parseCoverage(value: unknown): ProjectCoverage {
 	const services = Object.entries(toFields(value)).map(([service, each]) => {
 		const fields = toFields(each);
-		const { Nodes, Replaced, Earlier, SettingsSinceMs, Settings, IsRollback, FileOptions, DeployOptions } = fields;
+		const { Nodes, Replaced, Earlier, SettingsSinceMs, Settings, IsRollback, DeployOptions } = fields;
 		const coverage: Coverage = {
 			...parseVersion(fields),
 			Nodes: toStrings(Nodes),
@@ -69,7 +67,6 @@ export function parseCoverage(value: unknown): ProjectCoverage {
 			SettingsSinceMs: toTimeMs(SettingsSinceMs),
 			Settings: toStrings(Settings),
 			IsRollback: IsRollback === true,
-			FileOptions: toStrings(FileOptions),
 			DeployOptions: toStrings(DeployOptions),
 		};
 		return [service, coverage] as const;

@@ -28,7 +28,7 @@ for (const [version, commit] of Object.entries(releases))
 	});
 
 it("a server that skips a release stops with the reason, and can go back", async () => {
-	const build = await previousBuild(releases["0.8.0"]);
+	const build = await previousBuild(releases["0.9.0"]);
 	const cluster = await startCluster(newNetwork(), { build });
 
 	try {
@@ -36,7 +36,7 @@ it("a server that skips a release stops with the reason, and can go back", async
 		await server.end("SIGTERM");
 		server.build = program;
 		server.start();
-		await eventually("the refusal", () => server.output().includes("Upgrade every machine to 0.9.0 first"));
+		await eventually("the refusal", () => server.output().includes("Upgrade every machine to 0.10.0 first"));
 		await eventually("its end", () =>
 			server.client.status.leader().then(
 				() => false,

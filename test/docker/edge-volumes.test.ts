@@ -7,7 +7,7 @@ import { succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { releasedImage } from "./released-image.ts";
 
-const versions = ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"] as const;
+const versions = ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"] as const;
 
 it.for(versions)("a volume of %s keeps its certificates, routes, owners and keys", async (version, test) => {
 	const released = await releasedImage(version);

@@ -4,14 +4,7 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { EnrollmentEndpoints, FollowReport, FollowResult } from "../../endpoints/index.ts";
-import {
-	caId,
-	changeIdentity,
-	findSignerId,
-	type Identity,
-	readIdentity,
-	routesKeyCapability,
-} from "../identity/index.ts";
+import { caId, changeIdentity, findSignerId, type Identity, readIdentity } from "../identity/index.ts";
 
 /** How long the blocking query waits for a change. */
 const waitMsMax = 300_000;
@@ -138,7 +131,7 @@ function buildReport(identity: Identity, trusted: readonly string[]): FollowRepo
 	return {
 		nodeId: identity.nodeId,
 		node: identity.node,
-		trusts: [...trusted.map(caId), routesKeyCapability],
+		trusts: trusted.map(caId),
 		signerId: findSignerId(identity),
 		publicKey: exportPublicKey(identity.privateKey),
 	};

@@ -55,7 +55,7 @@ export {
 } from "./messages.ts";
 export { datacenterEntry, invalidNodeNameMessage, parseCertifiedNodeId, parseDatacenterEntry } from "./names.ts";
 export { forgetNewAgent, loadOrCreateNewAgent } from "./new-agent.ts";
-export { routesKeyCapability, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
+export { routesKeyId, unsealRoutesKey } from "./routes-key.ts";
 export { createSealKey, seal, sealFor } from "./seal.ts";
 export {
 	type CertifiedAgent,

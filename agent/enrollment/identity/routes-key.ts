@@ -2,12 +2,6 @@ import { createHash } from "node:crypto";
 import { unsealWithPrivateKey } from "./seal.ts";
 import type { SignerAccess } from "./signer.ts";
 
-/**
- * An agent adds this marker to `FollowReport.trusts`. A leader of the last release refuses to replace the routes key
- * (the balancers' secret) without it.
- */
-export const routesKeyCapability = "routes-key";
-
 /** Returns an ID for `Identity.routesKey` that does not reveal the key. */
 export function routesKeyId(key: string): string {
 	return createHash("sha256").update(`disco routes key ${key}`).digest("hex");

@@ -138,8 +138,7 @@ function announce(request: ApiRequest, { toolLog: log, config }: Context): Reply
 	// A held renewal needs a connection of its own, which could be the one that a client's limit leaves for its queries.
 	// Across a network or a proxy, that connection may also stay open when the tool dies.
 	const renewable = isLocalCaller(request) && !config.connectionsPerClientMax ? "held" : "true";
-	// The tools of the last release send updates only after the second header.
-	return empty(200, { "X-Disco-Renewable": renewable, "X-Disco-Updatable": "true" });
+	return empty(200, { "X-Disco-Renewable": renewable });
 }
 
 function unknownAnnouncement(): Reply {
