@@ -10,6 +10,7 @@ import { linkPemPaths } from "./link/files.ts";
 import { Link } from "./link/link.ts";
 import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
 import { buildSnapshot, httpsHosts, type Snapshot, type SnapshotInput } from "./proxy/snapshot.ts";
+import { buildDomainTable, type DomainTable, httpsDomains, noDomains } from "./routes/domains.ts";
 import { backendNumbersByKey } from "./routes/table.ts";
 import type { RouteTable } from "./routes/types.ts";
 import type { RoutesConfig } from "./settings/index.ts";
@@ -25,6 +26,7 @@ import { TrafficWatch } from "./traffic/watch.ts";
 interface CompiledRoutes {
 	readonly input: RouteInput;
 	readonly table: RouteTable;
+	readonly domains: DomainTable;
 }
 
 /** The resources that a route table needs: certificates, the mTLS link, and the ports for internal names. */
@@ -52,6 +54,7 @@ export class Inputs {
 	readonly #dependencies: ComponentDependencies & { readonly onChange: () => void };
 	readonly #proxy: ManagedProxy;
 	#compiled: Compiled | undefined;
+	#domains = noDomains;
 	#snapshot: Snapshot | undefined;
 
 	/** Creates the inputs without starting them. Error: `CONFIG_UNREADABLE`. */
@@ -137,7 +140,11 @@ export class Inputs {
 		const files = { nginxProxyFiles: machine.nginxProxyFiles, template: this.#proxy.template };
 		const nowMs = clock.monotonicMs();
 		this.#compiled = compile({ claims, records, settings, ...files, numbers, backendCount, nowMs }, this.#compiled);
-		return { input, table: this.#compiled.table };
+		const { table } = this.#compiled;
+
+		const byNameDomain = this.#config.byName ? this.#dependencies.environment["HAPROXY_DOMAIN"] : undefined;
+		this.#domains = buildDomainTable(table, records, this.#domains, byNameDomain?.toLowerCase());
+		return { input, table, domains: this.#domains };
 	}
 
 	/**
@@ -145,7 +152,7 @@ export class Inputs {
 	 * whatever is available now, or undefined if the first render has to wait. The rest arrives later and triggers
 	 * `onChange`.
 	 */
-	requestResources(table: RouteTable): RouteResources | undefined {
+	requestResources({ table, domains }: CompiledRoutes): RouteResources | undefined {
 		const { passive } = this.#dependencies;
 
 		this.webPorts?.request(table.routes.values(), this.machine.state.partials.files.length > 0);
@@ -154,7 +161,7 @@ export class Inputs {
 		// Without hosts, the certificates still have work that needs no port, such as ordering wildcards.
 		const hosts = httpsHosts(table);
 		const hasPorts = this.machine.hasPorts && (hosts.size === 0 || !this.hasClosedWebPorts);
-		if (!passive && hasPorts) this.certificates.setHosts(hosts);
+		if (!passive && hasPorts) this.certificates.setHosts(hosts, httpsDomains(domains));
 
 		const reservedPort = this.hasClosedWebPorts ? this.#config.httpPort : undefined;
 		const inside = this.#internalNames?.computeState(table, this.sources.local, reservedPort);
@@ -176,7 +183,7 @@ export class Inputs {
 	}
 
 	/** Combines the results of `compileRoutes` and `requestResources` into the desired state. It starts no work. */
-	desiredState({ input, table }: CompiledRoutes, resources: RouteResources): DesiredState {
+	desiredState({ input, table, domains }: CompiledRoutes, resources: RouteResources): DesiredState {
 		const { webPorts } = this;
 		const machine = {
 			...this.machine.state,
@@ -191,7 +198,7 @@ export class Inputs {
 		const getEjected = (key: string) => this.traffic.ejected(key);
 		const isDeploying = (address: RouteAddress) => this.sources.isDeploying(address);
 		const snapshot = buildSnapshot(
-			{ table, users: records.users, instancesOf, getEjected, isDeploying, ...resources },
+			{ table, domains, users: records.users, instancesOf, getEjected, isDeploying, ...resources },
 			this.#snapshot,
 		);
 		this.#snapshot = snapshot;

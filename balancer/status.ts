@@ -1,4 +1,4 @@
-import type { RouteReport, ToolProblem } from "../protocol/api/index.ts";
+import type { DomainsReport, RouteReport, ToolProblem } from "../protocol/api/index.ts";
 import type { BalancerStatus } from "../template/report/status.ts";
 import type { Inputs } from "./inputs.ts";
 import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
@@ -13,6 +13,7 @@ interface StatusInputs {
 	readonly outage: ToolProblem | undefined;
 	readonly jobProblems: readonly ToolProblem[];
 	readonly routes: readonly RouteReport[];
+	readonly domains: DomainsReport | undefined;
 }
 
 /** Builds the balancer's status from the problems of its components. */
@@ -23,6 +24,7 @@ export function buildBalancerStatus({
 	outage,
 	jobProblems,
 	routes,
+	domains,
 }: StatusInputs): BalancerStatus {
 	const { machine, sources, link } = inputs;
 	const haproxy = proxy.driver?.status();
@@ -51,6 +53,7 @@ export function buildBalancerStatus({
 		Causes: causes,
 		Reloads: haproxy?.reloads ?? 0,
 		Routes: routes,
+		...(domains && { Domains: domains }),
 	};
 }
 

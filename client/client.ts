@@ -8,6 +8,7 @@ import { type AuthorityClient, createCaClient } from "./authority.ts";
 import { type CatalogClient, createCatalogClient } from "./catalog.ts";
 import { type Changes, createChanges } from "./changes.ts";
 import { type CoordinateClient, createCoordinateClient } from "./coordinate.ts";
+import { createDomainsClient, type DomainsClient } from "./domains.ts";
 import { createEventClient, type EventClient } from "./event.ts";
 import { createHealthClient, type HealthClient } from "./health.ts";
 import { withStartWait } from "./http/await-start.ts";
@@ -43,6 +44,7 @@ export interface Client extends Requester, Locks {
 	readonly kv: KvValuesClient & KvChangesClient;
 	readonly consumers: ConsumersClient;
 	readonly coordinate: CoordinateClient;
+	readonly domains: DomainsClient;
 	readonly event: EventClient;
 	readonly membership: MembershipClient;
 	readonly operator: OperatorClient;
@@ -91,6 +93,7 @@ export function createClient(options: ClientOptions = {}): Client {
 		kv: { ...withValueHelpers(kv), ...createKvChangesClient(requester) },
 		consumers: createConsumersClient(requester),
 		coordinate: createCoordinateClient(requester),
+		domains: createDomainsClient(requester),
 		event,
 		membership: createMembershipClient(requester),
 		operator: createOperatorClient(requester),

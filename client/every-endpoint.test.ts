@@ -45,6 +45,9 @@ const cases: readonly Case[] = [
 	["GET /v1/agent/health/service/id/w", (c) => c.agent.instanceHealth("w"), {}, 429],
 	["PUT /v1/agent/join/1.2.3.4?wan=1", (c) => c.agent.join("1.2.3.4", { wan: true })],
 	["PUT /v1/agent/force-leave/n?prune", (c) => c.agent.forceLeave("n", { prune: true })],
+	["GET /v1/disco/domains?service=web", (c) => c.domains.list({ service: "web" }), []],
+	["PUT /v1/disco/domains/a.example?service=web", (c) => c.domains.add("a.example", "web"), {}],
+	["DELETE /v1/disco/domains/a.example?service=web", (c) => c.domains.remove("a.example", "web"), true],
 	["GET /v1/disco/locks", (c) => c.session.locks(), []],
 	["PUT /v1/disco/agents/n/maintenance?enable=true&reason=r", (c) => c.agents.maintenance("n", true, { reason: "r" })],
 	[

@@ -37,6 +37,7 @@ export type {
 	DatacenterCoordinates,
 	NodeCoordinateUpdate,
 } from "./coordinate.ts";
+export type { DomainsClient, DomainsOptions } from "./domains.ts";
 export { clientOptionsFromEnvironment, parseBasicAuth } from "./environment.ts";
 export { type ClientError, type ClientErrorCode, HttpStatusError, isClientError, isHttpStatus } from "./errors.ts";
 export type { EventClient, EventFireOptions, EventListOptions } from "./event.ts";

@@ -42,6 +42,7 @@ const kinds: readonly ProblemKind[] = [
 	[["crash-loop"], "a container keeps crashing", "containers keep crashing"],
 	[["container-crashed"], "a container has crashed", "containers have crashed"],
 	[["service-degraded"], "a service is degraded", "services are degraded"],
+	[["domain-failing"], "a service has a failing domain", "services have failing domains"],
 	[["route-degraded"], "a route is degraded", "routes are degraded"],
 	[["route-updating"], "a route is updating", "routes are updating"],
 	[["service-starting"], "a service is starting", "services are starting"],

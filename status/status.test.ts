@@ -190,3 +190,14 @@ it("a container that Docker calls starting is no problem while the balancers use
 	expect(status("starting", {})).toBe("ok");
 	expect([status("unhealthy", {}), status("starting", { State: "down", Ready: 0 })]).toEqual(["failure", "failure"]);
 });
+
+it("pending domains are no problem, and failing ones are one warning for their service", () => {
+	const group = (State: "pending" | "down", ...Names: string[]) => ({ Service: "web", State, Problem: "why", Names });
+	const problems = (...Groups: ReturnType<typeof group>[]) =>
+		judged(balancer({ Domains: { Index: 1, Groups } })).Problems;
+
+	expect(problems(group("pending", "a.example"))).toEqual([]);
+	expect(problems(group("pending", "a.example"), group("down", "b.example", "c.example"))).toMatchObject([
+		{ Code: "domain-failing", Severity: "warning", Text: expect.stringContaining("b.example: why (and 1 more)") },
+	]);
+});

@@ -10,7 +10,9 @@ export type {
 	HttpServer,
 	HttpServerOptions,
 	HttpTls,
+	RouteReader,
 } from "./handler/options.ts";
 export type { RecordWrite } from "./handler/write-event.ts";
 export { responseFilters, selectorFilter } from "./response-filters.ts";
+export { requireFamily } from "./routes/families.ts";
 export { createHttpServer } from "./server/server.ts";

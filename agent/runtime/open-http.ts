@@ -22,7 +22,7 @@ import { containerHttpAddresses } from "./container-listeners.ts";
 import { startHandlers } from "./handlers.ts";
 import { httpConfig } from "./listening.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
-import { createOwnKeysReader } from "./own-keys.ts";
+import { createOwnKeysReader, createRouteReader } from "./own-keys.ts";
 import { selfBody } from "./self.ts";
 
 /** The parts of the agent that the HTTP API uses. */
@@ -77,6 +77,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 		ui: config.ui ? uiOptions(config) : undefined,
 		dnsLookup: deps.dns.lookUp,
 		computeStatus,
+		routeReader: createRouteReader(context, deps.datacenter),
 		sendSample: await notifyModule?.startNotifying(context, deps.datacenter, computeStatus, notifyFailures),
 		devStatus: deps.devStatus,
 		metrics: {

@@ -1,3 +1,5 @@
+import type { Endpoints, ReadOptions, Result } from "../endpoints/index.ts";
+import { type RouteReader, requireFamily } from "../http/index.ts";
 import { anonymousToken } from "../security/policy/index.ts";
 import type { OwnKeysReader } from "../status/index.ts";
 import type { AgentContext } from "./agent-context.ts";
@@ -17,6 +19,33 @@ export function createOwnKeysReader(
 
 		const options = { datacenter: "", token, consistency: "stale", minIndex: 0, maxWaitMs: 0, signal } as const;
 		return (server?.unguardedEndpoints() ?? endpoints).kv.list(prefix, options);
+	};
+}
+
+/**
+ * Like `createOwnKeysReader`, but reads from the leader, because the results decide about writes. If the agent's token
+ * does not see everything, the caller's token gets a try.
+ */
+export function createRouteReader(context: AgentContext, datacenter: OwnDatacenter): RouteReader {
+	async function read<Value>(
+		caller: Parameters<RouteReader["tools"]>[0],
+		call: (endpoints: Endpoints, options: ReadOptions) => Promise<Result<Value>>,
+	): Promise<Result<Value>> {
+		const { server, endpoints, permissions } = datacenter;
+		const signal = caller.signal();
+		const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0, signal } as const;
+
+		if (permissions === undefined) return call(endpoints, options);
+		if (server !== undefined && server.engine.leadership?.isLeader() !== false)
+			return call(server.unguardedEndpoints(), options);
+
+		const own = await call(endpoints, { ...options, token: clientToken(context) });
+		return own.filteredByAcls ? call(endpoints, { ...options, token: caller.token || anonymousToken.secretId }) : own;
+	}
+
+	return {
+		keys: (prefix, caller) => read(caller, ({ kv }, options) => kv.list(prefix, options)),
+		tools: (caller) => read(caller, (endpoints, options) => requireFamily(endpoints, "tools").list(options)),
 	};
 }
 

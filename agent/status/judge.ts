@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../lib/env/index.ts";
 import { ownAddresses } from "../../lib/net/machine-addresses.ts";
 import { memberStatus, type Tool } from "../../protocol/api/index.ts";
+import { groupDomains, reportedDomains } from "../../protocol/routes/domain-states.ts";
 import { incidentPrefix } from "../../protocol/routes/incidents.ts";
 import { findBalancers, mergeRoutes, withCrashLoops } from "../../protocol/routes/index.ts";
 import { extractSelfFacts, isOnEtcd, type SelfBody } from "../../status/agent-facts.ts";
@@ -179,11 +180,13 @@ export function createJudge(deps: JudgeDependencies): ComputeStatus {
 			unchecked: [...agent.unchecked, ...datacenterFacts.unchecked],
 		});
 
+		const domains = withRoutes ? groupDomains(reportedDomains(balancers).values()) : [];
 		const status = buildStatus(facts, clock.nowMs());
 		const isComplete = !facts.isFiltered && facts.leader !== "" && facts.unanswered.length === 0;
 		return {
 			...status,
 			Problems: isRemote ? status.Problems : withFirstSeen(status.Problems, isComplete),
+			...(domains.length > 0 && { Domains: domains }),
 			...(withRoutes && {
 				Routes: routesAfterLoss(facts),
 				Balancers: balancers.map(({ Host, RoutesLeftOut = 0, Node, StartedAt }) => ({

@@ -44,6 +44,8 @@ export class AcmeSource implements CertificateSource {
 	readonly #requestedHosts = new Set<string>();
 	/** The subjects to order certificates for. */
 	readonly #subjects = new Set<string>();
+	/** The hosts that were given to services, each with the time at which it was last added. */
+	#domains: ReadonlyMap<string, number> = new Map();
 	/** For each host whose stored certificate cannot be decrypted, the ID of that certificate. */
 	readonly #damaged = new Map<string, string>();
 	#ordering: { readonly orderer: Orderer; readonly sharing: KeySharing } | undefined;
@@ -89,6 +91,13 @@ export class AcmeSource implements CertificateSource {
 		};
 	}
 
+	/** Sets the hosts that were given to services. Returns whether anything has changed. */
+	setDomains(domains: ReadonlyMap<string, number>): boolean {
+		const previous = this.#domains;
+		this.#domains = domains;
+		return domains.size !== previous.size || [...domains].some(([host, atMs]) => previous.get(host) !== atMs);
+	}
+
 	release(host: string): void {
 		this.#requestedHosts.delete(host);
 		this.#subjects.delete(host);
@@ -127,6 +136,7 @@ export class AcmeSource implements CertificateSource {
 				copies,
 				authority: this.#caHash,
 				hosts: this.#subjects,
+				addedAtMs: (host: string) => this.#domains.get(host),
 			};
 			this.#ordering = { sharing, orderer: startOrderer(orderingDependencies) };
 		}

@@ -106,9 +106,10 @@ class BalancerCertificates implements Certificates {
 		});
 	}
 
-	setHosts(hosts: ReadonlySet<string>): void {
+	setHosts(routeHosts: ReadonlySet<string>, domains: ReadonlyMap<string, number> = new Map()): void {
+		const hosts = domains.size === 0 ? routeHosts : new Set([...routeHosts, ...domains.keys()]);
 		const nowMs = this.#deps.clock.nowMs();
-		let needsWork = this.#hosts === undefined;
+		let needsWork = this.#acme.setDomains(domains) || this.#hosts === undefined;
 		this.#hosts ??= new Set();
 
 		for (const host of this.#hosts) {

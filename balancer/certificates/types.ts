@@ -96,9 +96,10 @@ export interface Certificates {
 	run(signal: AbortSignal): Promise<void>;
 	/**
 	 * Sets the hosts and wildcards that need a certificate. Certificates that are already available appear in `state`
-	 * immediately.
+	 * immediately. `domains` are further hosts, which were given to services, each with the time at which it was last
+	 * added. Nothing is ordered for one of these unless its DNS leads to a balancer.
 	 */
-	setHosts(hosts: ReadonlySet<string>): void;
+	setHosts(hosts: ReadonlySet<string>, domains?: ReadonlyMap<string, number>): void;
 	state(): CertificateState;
 	close(): Promise<void>;
 }

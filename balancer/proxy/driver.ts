@@ -17,6 +17,7 @@ import { BackendGoals } from "./backend-goals.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { CertificateSync } from "./certificate-sync.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
+import { unavailableDomainKeys } from "./domain-entries.ts";
 import { waitForHeldRequests } from "./held-requests.ts";
 import { mapEntries, numberedBackends } from "./map-entries.ts";
 import { AddressChanges } from "./narrowed-backends.ts";
@@ -282,7 +283,7 @@ export class RouteDriver {
 			const changed = this.#map.changedEntries(entries);
 			const obsolete = this.#obsoleteKeys(entries).filter((key) => this.#map.entries.get(key) !== "held");
 			const keys = [...changed.map(([key]) => key), ...obsolete];
-			const routes = snapshot.table.routes.values();
+			const routes = [...snapshot.table.routes.values(), ...unavailableDomainKeys(snapshot.domains)];
 			for (const name of this.#changes.findNarrowedBackends(keys, this.#map.entries, entries, routes))
 				this.#narrowed.add(name);
 

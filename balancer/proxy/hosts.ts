@@ -1,4 +1,5 @@
 import { type CertificateState, ownTokenPrefixes } from "../certificates/index.ts";
+import { type DomainTable, noDomains } from "../routes/domains.ts";
 import type { RouteRecord } from "./route-record.ts";
 
 /**
@@ -9,6 +10,7 @@ export function hostRecords(
 	routes: readonly RouteRecord[],
 	certificates: readonly { readonly Host: string }[],
 	state: CertificateState,
+	domains: DomainTable = noDomains,
 ) {
 	const byHost = new Map<string, RouteRecord[]>();
 	for (const route of routes) {
@@ -16,6 +18,16 @@ export function hostRecords(
 		const hostRoutes = byHost.get(route.Host) ?? [];
 		byHost.set(route.Host, hostRoutes);
 		hostRoutes.push(route);
+	}
+
+	// A domain has the routes of its service's own host, and rejects the paths that other services have there.
+	for (const { host, origin } of domains.served) {
+		const isOwn = ({ Key }: RouteRecord) => origin.routes.some(({ key }) => key === Key);
+		const originRoutes = byHost.get(origin.host) ?? [];
+		byHost.set(
+			host,
+			originRoutes.map((route) => (isOwn(route) ? route : { ...route, Available: false })),
+		);
 	}
 
 	const certificateByHost = new Map(certificates.map((certificate) => [certificate.Host, certificate]));

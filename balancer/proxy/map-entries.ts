@@ -7,6 +7,7 @@ import { isProtected } from "../options/list.ts";
 import { routeMapKey } from "../routes/table.ts";
 import type { Route } from "../routes/types.ts";
 import { previousBackend } from "./backends.ts";
+import { addDomainEntries } from "./domain-entries.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** The state of the HAProxy process that will receive the entries. */
@@ -23,7 +24,9 @@ export interface PublicPorts {
 }
 
 const httpKey = memoizeByObject(({ key }: Route) => key.replace("https:", "http:"));
-const challengeKey = memoizeByObject(({ host }: RouteAddress) => `http://${host}/.well-known/acme-challenge/`);
+const challengeKey = memoizeByObject(
+	({ host }: Pick<RouteAddress, "host">) => `http://${host}/.well-known/acme-challenge/`,
+);
 
 /**
  * Builds HAProxy's route map, in which a request's `SCHEME://HOST/PATH/` is looked up by prefix. A value is the name of
@@ -33,6 +36,7 @@ const challengeKey = memoizeByObject(({ host }: RouteAddress) => `http://${host}
  * - `https`: redirects to HTTPS.
  * - `redirect:URL`: redirects to another address.
  * - `unavailable` (HTTP) and `closed` (TCP): reject the request.
+ * - `unknown`: responds with 404.
  * - `acme:THUMBPRINT`: responds to an HTTP-01 challenge.
  *
  * The map also holds flags that the template looks up under keys with made-up schemes, such as `guarded://HOST/`.
@@ -54,6 +58,7 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 	for (const route of table.routes.values())
 		if (route.address.wholePath !== undefined) coverTrailingSlash(route, entries);
 
+	addDomainEntries(entries, snapshot.domains);
 	addDeploymentEntries(entries, snapshot, loaded);
 	if (inside !== undefined) addCallerEntries(entries, inside.access);
 
@@ -104,15 +109,18 @@ function addDeploymentEntries(entries: Map<string, string>, snapshot: Snapshot, 
 }
 
 /** Adds the entries that respond to the HTTP-01 challenges for each HTTPS host, once an ACME account exists. */
-function addChallengeEntries(entries: Map<string, string>, { table, certificates }: Snapshot): void {
+function addChallengeEntries(entries: Map<string, string>, { table, domains, certificates }: Snapshot): void {
 	if (certificates.thumbprint === undefined) return;
 
 	const acmeValue = `acme:${certificates.thumbprint}`;
-	for (const { address } of table.routes.values()) {
-		if (address.scheme !== "https" || address.host.startsWith("*")) continue;
+	const addHost = (address: Pick<RouteAddress, "host">) => {
 		for (const prefix of ownTokenPrefixes(certificates, address.host))
 			entries.set(challengeKey(address) + prefix.toLowerCase(), acmeValue);
-	}
+	};
+
+	for (const { address } of table.routes.values())
+		if (address.scheme === "https" && !address.host.startsWith("*")) addHost(address);
+	for (const domain of domains.served) if (domain.origin.hasHttps) addHost(domain);
 }
 
 /**

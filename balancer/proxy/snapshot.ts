@@ -5,6 +5,7 @@ import type { InternalNamesState } from "../inside/inside.ts";
 import type { LinkState } from "../link/link.ts";
 import { buildDeliveries, type Deliveries } from "../link/servers.ts";
 import type { OptionContext } from "../options/option.ts";
+import { type DomainTable, noDomains } from "../routes/domains.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
 import { buildBackend, buildServers, plainBackendName, type RouteBackend, usesRealAddresses } from "./backends.ts";
@@ -13,6 +14,8 @@ import type { Ejected } from "./ejected-servers.ts";
 /** The complete desired state of the balancer at one moment. */
 export interface Snapshot {
 	readonly table: RouteTable;
+	/** The domains that were given to services. */
+	readonly domains: DomainTable;
 	readonly context: OptionContext;
 	/** The backends in use, by number. Backends of forward auth services have no route. */
 	readonly backends: ReadonlyMap<number, { readonly route: Route | undefined; readonly backend: RouteBackend }>;
@@ -29,6 +32,7 @@ export interface Snapshot {
 
 export interface SnapshotInput {
 	readonly table: RouteTable;
+	readonly domains?: DomainTable;
 	readonly users: RouteRecords["users"];
 	readonly instancesOf: (service: string) => readonly RouteInstance[];
 	readonly certificates: CertificateState;
@@ -40,7 +44,17 @@ export interface SnapshotInput {
 
 /** Builds a snapshot. The backends of unchanged routes are the same objects as in `previous`. */
 export function buildSnapshot(
-	{ table, users, instancesOf, certificates, link, inside, getEjected, isDeploying }: SnapshotInput,
+	{
+		table,
+		domains = noDomains,
+		users,
+		instancesOf,
+		certificates,
+		link,
+		inside,
+		getEjected,
+		isDeploying,
+	}: SnapshotInput,
 	previous: Snapshot | undefined,
 ): Snapshot {
 	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, plainBackendName(number)]));
@@ -84,6 +98,7 @@ export function buildSnapshot(
 	const authInstances = [...table.authServices.keys()].flatMap(instancesOf);
 	return {
 		table,
+		domains,
 		context,
 		backends,
 		deploying,

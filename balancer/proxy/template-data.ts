@@ -59,7 +59,7 @@ export class TemplateData {
 				...balancerRecord(this.#config, machine, snapshot),
 				// Computed lazily, because only nginx's template needs it.
 				get Hosts() {
-					hosts ??= hostRecords(routes, certificates, snapshot.certificates);
+					hosts ??= hostRecords(routes, certificates, snapshot.certificates, snapshot.domains);
 					return hosts;
 				},
 			},

@@ -331,7 +331,7 @@ function withoutDuplicates(claims: readonly Claim[]): readonly Claim[] {
  * Returns the claims whose options count: the healthy ones, or all valid ones if none is healthy. Claims that get
  * requests come before idle ones, and newer claims before older ones.
  */
-function rankClaims(claims: readonly Claim[]): readonly Claim[] {
+export function rankClaims(claims: readonly Claim[]): readonly Claim[] {
 	const valid = claims.filter(({ problem }) => problem === undefined);
 	const healthy = valid.filter(({ instance }) => instance.Status === "passing" || instance.Status === "warning");
 	const idleRank = ({ instance, options }: Claim) =>

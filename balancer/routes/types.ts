@@ -1,3 +1,4 @@
+import type { DomainRecord } from "../../protocol/routes/domains.ts";
 import type { RouteAddress } from "../../protocol/routes/index.ts";
 import type { UserList } from "../options/auth-users.ts";
 import type { RouteOptions } from "../options/list.ts";
@@ -45,6 +46,8 @@ export interface RouteRecords {
 	readonly sets: ReadonlyMap<string, string>;
 	/** The services that may use a host or wildcard. */
 	readonly reserved: ReadonlyMap<string, readonly string[]>;
+	/** The domains that were given to services, oldest first. */
+	readonly domains?: readonly DomainRecord[] | undefined;
 	/** The owners by place, which is an address without its scheme. */
 	readonly owners: ReadonlyMap<string, Owner>;
 }

@@ -4,7 +4,8 @@ import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { decodeText } from "../../lib/text/index.ts";
 import type { KvPair } from "../../protocol/api/index.ts";
-import { routeKeys } from "../../protocol/routes/index.ts";
+import { parseDomainRecords } from "../../protocol/routes/domains.ts";
+import { parseReservation, routeKeys } from "../../protocol/routes/keys.ts";
 import { parseUsers, type UserList } from "../options/auth-users.ts";
 import { defaultSet } from "../options/sets.ts";
 import type { Owner, RouteRecords } from "../routes/types.ts";
@@ -31,14 +32,15 @@ const writesMax = 64;
 const hiddenSet = `problem=the balancer's token needs key:read for all keys in ${routeKeys.options}`;
 
 /**
- * Follows the KV keys that affect routes: user lists, option sets, reservations and owners. It also writes the owner
- * records, which say which service owns each place (an address without its scheme).
+ * Follows the KV keys that affect routes: user lists, option sets, reservations, domains and owners. It also writes
+ * the owner records, which say which service owns each place (an address without its scheme).
  */
 export class StoredRecords {
 	readonly #context: FollowContext;
 	#users: RouteRecords["users"] | undefined;
 	#sets: RouteRecords["sets"] | undefined;
 	#reserved: RouteRecords["reserved"] | undefined;
+	#domains: RouteRecords["domains"];
 	#owners: RouteRecords["owners"] | undefined;
 	/** The `ModifyIndex` of each owner's key. */
 	#indexes: ReadonlyMap<string, number> = new Map();
@@ -78,6 +80,10 @@ export class StoredRecords {
 			this.#follow(routeKeys.reserved, (pairs) => {
 				this.#reserved = new Map(pairs.map(([host, pair]) => [host.toLowerCase(), readServices(pair)]));
 			}),
+			this.#follow(routeKeys.domains, (pairs, isFiltered) => {
+				// A hidden key may be the one that keeps a domain from another service.
+				this.#domains = isFiltered ? [] : parseDomainRecords(pairs.map(([, pair]) => toDomainKey(pair)));
+			}),
 			this.#follow(routeKeys.owners, (pairs) => this.#readOwners(pairs)),
 		]);
 		await this.#writing;
@@ -86,7 +92,8 @@ export class StoredRecords {
 	/** Undefined until all records have been read, because an unread reservation must not be treated as absent. */
 	get records(): RouteRecords | undefined {
 		const [users, sets, reserved, owners] = [this.#users, this.#sets, this.#reserved, this.#remainingOwners()];
-		return users && sets && reserved && owners && { users, sets, reserved, owners };
+		const domains = this.#domains;
+		return users && sets && reserved && owners && domains && { users, sets, reserved, owners, domains };
 	}
 
 	/** Returns the records of expired routes as they will be stored, so that they do not bring their routes back. */
@@ -277,8 +284,11 @@ function readUsers(pair: KvPair): UserList {
  * the host.
  */
 function readServices(pair: KvPair): readonly string[] {
-	const names = (readText(pair) ?? "").split(/[\r\n,]+/).map((name) => name.trim());
-	return names.filter((name) => name !== "");
+	return parseReservation(readText(pair) ?? "");
+}
+
+function toDomainKey(pair: KvPair) {
+	return { key: pair.Key, text: readText(pair) ?? "", createIndex: pair.CreateIndex };
 }
 
 function readText(pair: KvPair): string | undefined {

@@ -25,12 +25,13 @@ export async function saveRoutes(
 	path: string,
 	{ instances, records, numbers, backendCount, gates }: SavedRoutes,
 ): Promise<void> {
-	const { users, sets, reserved, owners } = records;
+	const { users, sets, reserved, owners, domains } = records;
 	const lists = {
 		users: [...users],
 		sets: [...sets],
 		reserved: [...reserved],
 		owners: [...owners],
+		domains,
 		numbers: [...numbers],
 	};
 
@@ -58,6 +59,7 @@ export async function readSavedRoutes(path: string): Promise<SavedRoutes | undef
 			sets: new Map(saved.sets),
 			reserved: new Map(saved.reserved),
 			owners: new Map(saved.owners),
+			domains: saved.domains,
 		},
 		numbers: new Map(saved.numbers),
 		backendCount: saved.backendCount,

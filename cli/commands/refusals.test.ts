@@ -55,6 +55,9 @@ test.each([
 	["routes add a.example.com http://10.0.0.1 https://10.0.0.2", "same scheme"],
 	["routes add a.example.com http://10.0.0.1/path", "has a path"],
 	["routes add a.example.com http://10.0.0.1:65536", "is not a target"],
+	["routes add a.example.com web allow=lan", "own route"],
+	["routes add a.example.com allow lan", "neither a URL"],
+	["routes add a.example.com/api web", "without a scheme"],
 	["routes ban -for=0s 198.51.100.7", "must be positive"],
 	["routes ban -", "no networks"],
 	["routes unban 198.51.100.7", "no ban exists"],
@@ -100,7 +103,23 @@ const twoIds = (field: string) => [{ [field]: "ab1" }, { [field]: "ab2" }];
 const trustedProxy = { Balancers: [{ TrustedProxies: ["198.51.100.0/24"], Bans: true }], Silent: [] };
 const pair = (Key: string) => ({ Key, Value: btoa("old"), Flags: 0, ModifyIndex: 7 });
 
+const ownedBy = (Service: string, Address: string) => {
+	const Key = `disco/routes/state/owners/${Address.replace("http://", "")}`;
+	return {
+		"GET /v1/kv/disco/routes/state/owners/": [{ ...pair(Key), Value: btoa(JSON.stringify({ Service, Address })) }],
+	};
+};
+const givenDomain = { "GET /v1/disco/domains": [{ Name: "a.example.com", Service: "web", State: "ok" }] };
+
+test("disco routes add accepts a name below .internal that is not one of disco's", async () => {
+	const script = { ...ownedBy("web", "app.example.com"), "PUT /v1/txn": { Results: [] } };
+	expect(await disco("routes add a.example.com http://nas.internal", script)).toMatchObject({ result: 0 });
+});
+
 test.each<[string, Script, string]>([
+	["routes add a.example.com http://web.internal", ownedBy("web", "app.example.com"), "routes add a.example.com web"],
+	["routes add a.example.com api.internal:80", ownedBy("web", "http://api.internal"), "routes add a.example.com web"],
+	["routes add a.example.com/x http://10.0.0.1", givenDomain, "a domain of the service web"],
 	["acl token delete -accessor-id=ab", { "GET /v1/acl/tokens": twoIds("AccessorID") }, "more than one"],
 	["acl token delete -accessor-id=cd", { "GET /v1/acl/tokens": twoIds("AccessorID") }, "no token"],
 	["acl policy delete -id=ab", { "GET /v1/acl/policies": twoIds("ID") }, "more than one"],
@@ -123,6 +142,8 @@ test.each<[string, Script]>([
 	["services deregister -id=a", { "PUT /v1/agent/service/deregister/a": new Failure(403) }],
 	["maint -enable -service=a", { "PUT /v1/agent/service/maintenance/a": new Failure(403) }],
 	["routes add a.example.com http://10.0.0.1", { "PUT /v1/txn": conflict }],
+	["routes add a.example.com web", { "PUT /v1/disco/domains/a.example.com": new Failure(409) }],
+	["routes add a.example.com web", { "PUT /v1/disco/domains/a.example.com": new Failure(404) }],
 ])("disco %s reports no success if the agent refuses the write", async (line, script) => {
 	const { result, stdout, writes } = await disco(line, script);
 	expect({ result, stdout }).toEqual({ result: 1, stdout: "" });

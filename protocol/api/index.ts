@@ -46,6 +46,7 @@ export {
 export { type ClusterStage, clusterStages, includesStage } from "./cluster-stage.ts";
 export { type Coordinate, type NodeCoordinate, roundTripSeconds } from "./coordinate.ts";
 export type { DnsAnswer, DnsAnswerRecord, DnsQuestionType } from "./dns.ts";
+export { type Domain, type DomainGroup, type DomainState, type DomainsReport, domainStates } from "./domains.ts";
 export type { UserEvent } from "./event.ts";
 export {
 	countStates,

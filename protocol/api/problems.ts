@@ -1,3 +1,4 @@
+import type { DomainGroup } from "./domains.ts";
 import type { LostServer } from "./operator.ts";
 import type { MergedRoute } from "./routes.ts";
 import { toolProblemCodes } from "./tools.ts";
@@ -38,7 +39,7 @@ export const problemCodes = /* @__PURE__ */ [
 	toolProblemCodes,
 	["balancer-missing", "balancer-not-ready", "balancer-silent", "balancer-problem"] as const,
 	["registrator-silent", "tool-not-ready", "tool-problem", "network-not-connected", "leases-unavailable"] as const,
-	["route-down", "route-refused", "route-degraded", "route-updating"] as const,
+	["route-down", "route-refused", "route-degraded", "route-updating", "domain-failing"] as const,
 	["deploy-unfinished", "deploy-missed", "deploy-failed"] as const,
 	["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const,
 	["node-critical", "node-warning", "check-timeout", "ttl-expired", "maintenance", "port-closed"] as const,
@@ -119,6 +120,8 @@ export interface ClusterStatus {
 	readonly Overview?: StatusOverview;
 	/** The routes of all balancers. Present only with `?routes`. */
 	readonly Routes?: readonly MergedRoute[];
+	/** The services' domains that are pending or have a problem. Present only with `?routes`, and if there are any. */
+	readonly Domains?: readonly DomainGroup[];
 	/** The balancers that are reporting. Present only with `?routes`. */
 	readonly Balancers?: readonly {
 		readonly Host: string;

@@ -1,3 +1,4 @@
+import type { DomainsReport } from "./domains.ts";
 import type { RouteReport } from "./routes.ts";
 import type { ToolChange } from "./trace.ts";
 
@@ -185,6 +186,8 @@ export interface Announcement {
 	readonly Routes?: readonly RouteReport[];
 	/** Number of routes that were left out. */
 	readonly RoutesLeftOut?: number;
+	/** A balancer's report on the domains that were given to services. Absent if it knows of none. */
+	readonly Domains?: DomainsReport;
 	/** The Compose containers on a registrator's machine. */
 	readonly Containers?: readonly ComposeContainer[];
 	/** A promise that the tool announces itself without this field before it stops on purpose. */

@@ -6,6 +6,8 @@ export const routeKeys = {
 	reserved: "disco/routes/reserved/",
 	/** `options/NAME` holds an option set as `OPTION=VALUE` lines. */
 	options: "disco/routes/options/",
+	/** `domains/SERVICE/DOMAIN` gives a domain to a service. */
+	domains: "disco/routes/domains/",
 	/** Each key lists banned clients as `NETWORK END` lines. */
 	bans: "disco/routes/bans/",
 	/** Balancers write only below this prefix. */
@@ -23,3 +25,9 @@ export const routeKeys = {
  * their health checks.
  */
 export const externalNode = "disco-external";
+
+/** Parses the services for which a host is reserved. */
+export function parseReservation(text: string): readonly string[] {
+	const names = text.split(/[\r\n,]+/).map((name) => name.trim());
+	return names.filter((name) => name !== "");
+}

@@ -1,7 +1,10 @@
+import { groupBy } from "../../lib/collections/group-by.ts";
 import { listWithMore } from "../../lib/text/lists.ts";
 import { shellWord } from "../../lib/text/shell.ts";
+import type { Domain } from "../../protocol/api/domains.ts";
 import type { MergedRoute } from "../../protocol/api/routes.ts";
 import { isCrashCode } from "../../protocol/api/tools.ts";
+import { reportedDomains } from "../../protocol/routes/domain-states.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 import { certificateProblems } from "./machine-rules.ts";
@@ -14,6 +17,7 @@ const namesMax = 5;
 export const routeRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	findUnreportedRoutes,
 	findRouteProblems,
+	findDomainProblems,
 	({ routes }, nowMs) => routes.flatMap((route) => findRouteCertificateProblems(route, nowMs)),
 ];
 
@@ -29,6 +33,24 @@ function findRouteProblems({ routes, balancers }: Facts, nowMs: number): readonl
 	);
 	const failing = routes.filter(({ State, Cause }) => State !== "ok" && !(isStarting && Cause === "not-loaded"));
 	return failing.map((route) => describeRouteProblem(route, servedAddresses.has(route.Address)));
+}
+
+/**
+ * Warns once for each service whose domains have worked or were refused. It is no failure, because a customer can take
+ * a domain elsewhere at any time.
+ */
+function findDomainProblems({ balancers }: Facts): readonly Finding[] {
+	const withoutPending = balancers.map(({ Domains }) => ({
+		...(Domains && { Domains: { ...Domains, Groups: Domains.Groups.filter(({ State }) => State !== "pending") } }),
+	}));
+
+	return [...groupBy(reportedDomains(withoutPending).values(), ({ Service }) => Service)].map(([service, domains]) => {
+		const { Name, Problem } = domains[0] as Domain;
+		const more = domains.length > 1 ? ` (and ${domains.length - 1} more)` : "";
+		const text = `a domain of service ${service} has a problem: ${Name}: ${Problem}${more}`;
+		const advice = `disco routes lists them; if a domain is no longer needed, run disco routes remove ${shellWord(Name)}`;
+		return warning("domain-failing", text, advice, about("service", service));
+	});
 }
 
 /** Describes a route's problem. `isServed` is true if this service or another one responds at the route's address. */

@@ -1,6 +1,6 @@
 import type { Expiry } from "../../lib/secrets/vault.ts";
 import { oneLine } from "../../lib/text/index.ts";
-import type { RouteReport, ToolProblem } from "../../protocol/api/index.ts";
+import type { DomainsReport, RouteReport, ToolProblem } from "../../protocol/api/index.ts";
 import { formatHaproxyStatus, type HaproxyStatus } from "../haproxy/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 import type { Reason } from "./reasons.ts";
@@ -15,6 +15,8 @@ export interface BalancerStatus {
 	readonly Causes: readonly ToolProblem[];
 	readonly Reloads: number;
 	readonly Routes: readonly RouteReport[];
+	/** Absent if no service has been given a domain. */
+	readonly Domains?: DomainsReport;
 }
 
 /** The status of one template (`/v1/templates`). Times are in RFC 3339 format. */

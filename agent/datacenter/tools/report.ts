@@ -24,6 +24,7 @@ import type {
 } from "../../../protocol/api/index.ts";
 import { leftOutMax } from "../../../protocol/api/index.ts";
 import { applyUpdate, changesMax, keptSize } from "../../../protocol/tools/state-update.ts";
+import { domainsBody, toDomainsReport } from "./announced-domains.ts";
 import { routeBody, toRouteReport } from "./announced-routes.ts";
 
 /** A client of one agent, as the agent has seen it. Times are in milliseconds since the Unix epoch. */
@@ -148,6 +149,7 @@ const announcementFields = {
 	Changes: listOf(changeBody),
 	Routes: listOf(routeBody),
 	RoutesLeftOut: integer,
+	Domains: domainsBody,
 	Containers: listOf(containerBody),
 	SaysGoodbye: boolean,
 	IsRestarting: boolean,
@@ -314,6 +316,7 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 			Routes: input.Routes.map((route) => toRouteReport(route, truncateText)),
 			RoutesLeftOut: input.RoutesLeftOut ?? 0,
 		}),
+		...(input.Domains && { Domains: toDomainsReport(input.Domains, truncateText) }),
 		...(input.Containers && { Containers: input.Containers.map(toComposeContainer) }),
 		...(input.SaysGoodbye && { SaysGoodbye: true }),
 		...(input.IsRestarting && { IsRestarting: true }),

@@ -31,6 +31,7 @@ export const parameters = {
 	containers: ["string", "a container's name, which also matches NAME-1, NAME-2 and so on"],
 	dc: ["string", "datacenter (default: the agent's own)"],
 	delta: ["flag", "with stream: send only what was added, changed or removed"],
+	domain: ["string", "a domain that was given to a service"],
 	dry: ["flag", "change nothing, and return what would change"],
 	enable: ["boolean", "true enables maintenance mode, false disables it"],
 	except: ["string", "a container that is exempt; can be repeated"],

@@ -3,10 +3,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { SocketPermissions } from "../../../lib/node/index.ts";
 import type { TlsFiles } from "../../../lib/tls/index.ts";
-import type { ClusterStatus, DnsAnswer, DnsQuestionType, NotifyResult } from "../../../protocol/api/index.ts";
+import type { ClusterStatus, DnsAnswer, DnsQuestionType, NotifyResult, Tool } from "../../../protocol/api/index.ts";
 import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
 import type { ToolLog } from "../../datacenter/index.ts";
-import type { ChangeListener, Endpoints, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
+import type { ChangeListener, Endpoints, EndSignal, Explain, GuardedEndpoints, Result } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
 import type { Authorizer, PermissionsSource } from "../../security/policy/index.ts";
 import type { FairQueue } from "../../util/fair-queue/index.ts";
@@ -118,6 +118,17 @@ export type ComputeStatus = (request: {
 	readonly withRoutes?: boolean;
 }) => Promise<ClusterStatus>;
 
+/** Reads the current data about routes with the agent's own permissions. */
+export interface RouteReader {
+	keys(prefix: string, caller: RouteCaller): ReturnType<Endpoints["kv"]["list"]>;
+	tools(caller: RouteCaller): Promise<Result<readonly Tool[]>>;
+}
+
+interface RouteCaller {
+	readonly token: string;
+	readonly signal: () => EndSignal;
+}
+
 /** Lets a server cache responses and share them between clients. */
 export interface CacheOptions {
 	readonly store: {
@@ -187,6 +198,8 @@ export interface HttpServerOptions {
 	readonly dnsLookup?: DnsLookup;
 	/** Computes the cluster's status for `/v1/disco/verdict`. Without it, that endpoint returns 404. */
 	readonly computeStatus?: ComputeStatus | undefined;
+	/** Serves `/v1/disco/domains`. Without it, that endpoint returns 404. */
+	readonly routeReader?: RouteReader | undefined;
 	/** Sends a sample notification to the receivers in `DISCO_NOTIFY`. Undefined if there are none. */
 	readonly sendSample?: (() => Promise<readonly NotifyResult[]>) | undefined;
 	/** Returns the body of `GET /v1/disco/dev`, which the web UI shows. Absent outside of `disco dev`. */

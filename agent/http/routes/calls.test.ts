@@ -1,9 +1,10 @@
 import { afterEach, expect, it } from "vitest";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import { routeKeys } from "../../../protocol/routes/index.ts";
 import { registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
 import { type Endpoints, openToAll } from "../../endpoints/index.ts";
-import type { HttpServerOptions } from "../handler/options.ts";
+import type { HttpServerOptions, RouteReader } from "../handler/options.ts";
 import type { Method, Operation } from "../handler/route.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
 import { createRoutes } from "./routes.ts";
@@ -29,6 +30,8 @@ const samples: Readonly<Record<string, readonly (readonly [path: string, body?: 
 	"GET /v1/disco/instances": [["?service=web"]],
 	"GET /v1/disco/search": [["?q=10.0.0.1"], ["?q=web-1"]],
 	"GET /v1/disco/consumers": [["?service=web"]],
+	"PUT /v1/disco/domains/": [["a.example?service=web"]],
+	"DELETE /v1/disco/domains/": [["a.example?service=web"]],
 	"PUT /v1/disco/requests": [["", { Balancer: "b" }]],
 	"GET /v1/disco/traffic": [["?service=web"]],
 	"GET /v1/disco/traces": [["?service=web"]],
@@ -87,7 +90,14 @@ it("every route calls exactly the methods that it declares", async () => {
 	await own.catalog.register(registration("n1", { service: serviceContent("web") }), write);
 	const calls = new Set<string>();
 	const parts = { endpoints: openToAll(recordCalls(own, calls)), pool: { isEncrypted: true } as never };
-	const { base } = await agent({}, parts);
+
+	// A service can only get a domain if it has a route.
+	const value = Buffer.from('{"Service":"web"}');
+	await own.kv.write({ operation: "set", key: `${routeKeys.owners}web.example`, value, flags: 0n }, write);
+	const read = { ...write, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+	const routeReader = { keys: (prefix: string) => own.kv.list(prefix, read) } as unknown as RouteReader;
+
+	const { base } = await agent({}, { ...parts, routeReader });
 	const found: Record<string, readonly string[]> = {};
 	const declared: Record<string, readonly string[]> = {};
 

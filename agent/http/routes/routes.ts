@@ -31,6 +31,7 @@ import { connectCaRoutes } from "./connect-ca.ts";
 import { coordinateRoutes } from "./coordinate.ts";
 import { discoInstancesRoutes } from "./disco-instances.ts";
 import { dnsRoutes } from "./dns.ts";
+import { domainRoutes } from "./domains.ts";
 import { enrollmentRoutes } from "./enrollment.ts";
 import { eventRoutes } from "./event.ts";
 import { healthRoutes } from "./health.ts";
@@ -132,6 +133,7 @@ export function createRoutes(options: HttpServerOptions): readonly Route[] {
 				...operatorUsageRoutes,
 				...toolRoutes,
 				...requestRoutes,
+				...domainRoutes(options.routeReader),
 				...aclTemplatedPolicyRoutes,
 			];
 	const api = [...commonRoutes, ...additionalRoutes];

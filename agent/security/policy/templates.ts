@@ -87,6 +87,13 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 		{ resource: "key", match: "prefix", name: "disco/routes/state/", level: "write" },
 	]),
 	{
+		name: "disco/domains",
+		about: "Add, list and remove the domains of a service",
+		needsName: true,
+		rules: (service) =>
+			formatRules([{ resource: "key", match: "prefix", name: `disco/routes/domains/${service}/`, level: "write" }]),
+	},
+	{
 		name: "disco/env",
 		about: "Read the keys below a prefix with disco-env, and use the restart lock locks/PREFIX",
 		needsName: true,

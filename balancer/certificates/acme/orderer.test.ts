@@ -19,6 +19,8 @@ class SimulatedWorld {
 	readonly clock = new FakeClock();
 	readonly startMs = this.clock.nowMs();
 	readonly hosts: Set<string>;
+	/** The hosts that were given to services, with the times at which they were added. */
+	readonly domains = new Map<string, number>();
 	readonly values = new Map<string, JsonObject>();
 	/** Times are relative to the start. */
 	readonly orders: { readonly host: string; readonly atMs: number; readonly replaces: string | undefined }[] = [];
@@ -121,6 +123,7 @@ class SimulatedWorld {
 				log: silentLogger,
 			},
 			challenges: { sweepAtMs: () => 0, sweep: async (key) => void values.delete(key) },
+			addedAtMs: (host) => this.domains.get(host),
 			localCopy: () => undefined,
 			isAccountCurrent: () => true,
 			onChange() {},
@@ -371,4 +374,56 @@ test("resumes an order that the CA does not find for ten minutes, and then place
 	expect(world.orders).toHaveLength(1);
 	await world.run(6 * minuteMs);
 	expect(world.orders).toHaveLength(2);
+});
+
+/** Returns a world in which `shop` was given to a service, and does not lead here. */
+function withPendingDomain() {
+	const world = new SimulatedWorld([shop]);
+	const checkTimes: number[] = [];
+	world.domains.set(shop, world.startMs);
+	world.check = () => {
+		checkTimes.push(world.clock.nowMs());
+		return wrong;
+	};
+	return { world, checkTimes };
+}
+
+test("a service's domain is not ordered until its DNS leads here, and is checked less and less often", async () => {
+	const { world, checkTimes } = withPendingDomain();
+	await world.run(2_000);
+	expect(world.problem()).toBe(wrong);
+
+	await world.run(dayMs);
+	checkTimes.length = 0;
+	await world.run(hourMs);
+	expect([world.orders, world.state().limits.ordersFullAtMs, checkTimes.length]).toEqual([[], undefined, 6]);
+
+	world.check = () => undefined;
+	await world.run(10 * minuteMs);
+	expect([world.issued.length, world.problem()]).toEqual([1, undefined]);
+});
+
+test("an old pending domain is checked once after a restart, and at once if it is added again", async () => {
+	const { world, checkTimes } = withPendingDomain();
+	await world.run(3 * hourMs);
+	checkTimes.length = 0;
+	await world.restart();
+	await world.run(5_000);
+	expect(checkTimes).toHaveLength(1);
+
+	world.check = () => undefined;
+	world.domains.set(shop, world.clock.nowMs());
+	await world.run(1);
+	expect(world.issued).toHaveLength(1);
+});
+
+test("a domain whose customer has left is not renewed", async () => {
+	const world = new SimulatedWorld([shop]);
+	world.lifetimeMs = 6 * hourMs;
+	world.domains.set(shop, world.startMs);
+	await world.run(minuteMs);
+
+	world.check = () => wrong;
+	await world.run(dayMs);
+	expect([world.orders.length, world.problem()]).toEqual([1, wrong]);
 });

@@ -16,6 +16,8 @@ export interface OrdererDependencies extends WorkDependencies {
 	 * subjects.ts). The caller mutates this set and then calls `wake`.
 	 */
 	readonly hosts: ReadonlySet<string>;
+	/** For a domain that was given to a service, returns when it was last added. */
+	readonly addedAtMs?: ((host: string) => number | undefined) | undefined;
 	/** Removes DNS records that DNS-01 challenges have left behind. */
 	readonly challenges: Pick<ChallengeRecords, "sweepAtMs" | "sweep">;
 	/** Returns the certificate that this balancer has on disk for a host. */
@@ -31,6 +33,12 @@ export interface OrdererDependencies extends WorkDependencies {
 	isAccountCurrent(): boolean;
 	/** Called after `problem` has changed. */
 	onChange(): void;
+}
+
+interface HostEntry {
+	readonly work: HostWork;
+	readonly addedAtMs: number | undefined;
+	check?: LastCheck | undefined;
 }
 
 interface Task {
@@ -75,6 +83,7 @@ const requestsMax = 4;
  * time out.
  */
 const checksMax = 200;
+const checkBatchMs = 100;
 /** The lock is released if no task is due within this time. */
 const idleMsMax = minuteMs;
 const retryMs = 5_000;
@@ -89,7 +98,7 @@ export class Orderer {
 	readonly #deps: OrdererDependencies;
 	readonly #closing = new AbortController();
 	/** For each host, the object that carries out its steps, and the result of its last reachability check. */
-	readonly #hosts = new Map<string, { readonly work: HostWork; check?: LastCheck | undefined }>();
+	readonly #hosts = new Map<string, HostEntry>();
 	readonly #running: Promise<void>;
 	#interruptSleep: (() => void) | undefined;
 	#problem: string | undefined;
@@ -213,6 +222,8 @@ export class Orderer {
 			}
 
 			await this.#sleep(earliestDueMs(tasks.filter(({ atMs }) => atMs > nowMs)), termEnd.signal);
+			// Planning looks at every host, so it waits for more of the running checks to finish.
+			if (runningCounts.checks > requestsMax) await pause(checkBatchMs, clock, termEnd.signal);
 		}
 
 		await Promise.all(runningJobs.values());
@@ -233,15 +244,20 @@ export class Orderer {
 		signal.removeEventListener("abort", wake);
 	}
 
-	#ensureHostEntry(host: string) {
-		const entry = this.#hosts.get(host) ?? { work: new HostWork(host, this.#deps) };
+	#ensureHostEntry(host: string): HostEntry {
+		const known = this.#hosts.get(host);
+		const addedAtMs = this.#deps.addedAtMs?.(host);
+		if (known !== undefined && known.addedAtMs === addedAtMs) return known;
+
+		// A domain that is added again loses its last check, so that the next one is due at once.
+		const entry = { work: known?.work ?? new HostWork(host, this.#deps), addedAtMs };
 		this.#hosts.set(host, entry);
 		return entry;
 	}
 
 	#nextTask(host: string): Task {
 		const { clock, caHash } = this.#deps;
-		const { work, check } = this.#ensureHostEntry(host);
+		const { work, check, addedAtMs } = this.#ensureHostEntry(host);
 		const state = work.state();
 		const copy = this.#deps.localCopy(host);
 		const nowMs = clock.nowMs();
@@ -251,7 +267,7 @@ export class Orderer {
 		const isCopyValid = nowMs < (copy?.notAfterMs ?? 0);
 		if (isCopyNewer && isCopyValid) return { kind: "restore", atMs: 0, name: host };
 
-		const { kind, atMs } = nextStep(state, check, nowMs);
+		const { kind, atMs } = nextStep(state, check, nowMs, addedAtMs);
 		return { kind, atMs: Math.max(atMs, work.pausedUntilMs), name: host };
 	}
 
@@ -307,7 +323,10 @@ export class Orderer {
 
 				// The first few failures are not reported, because the balancers may still be adding the host.
 				const failures = problem === undefined ? 0 : (entry.check?.failures ?? 0) + 1;
-				if (failures === 0 || failures > unreportedChecks) await entry.work.recordCheck(problem);
+				const isDomain = entry.addedAtMs !== undefined;
+				const isKnownToFail = isDomain && entry.work.state().record.checkProblem !== undefined;
+				if (failures === 0 || failures > unreportedChecks || isKnownToFail)
+					await entry.work.recordCheck(problem, isDomain);
 				entry.check = { atMs, failures };
 				return;
 			}

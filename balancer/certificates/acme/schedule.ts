@@ -52,6 +52,11 @@ export const unreportedChecks = 2;
 const checkValidMs = 10 * minuteMs;
 /** If the check keeps failing, orders are placed anyway after 1, 10 and 100 minutes, and then daily. */
 const uncheckedPausesMs = [minuteMs, 9 * minuteMs, 90 * minuteMs, dayMs];
+/**
+ * A service's domain that fails the check is checked again at the longest of these intervals that is at most a tenth of
+ * its age. Each interval divides the next, so that thousands of domains wake the balancer only once.
+ */
+const domainIntervalsMs = [5_000, 30_000, minuteMs, 5 * minuteMs, 10 * minuteMs];
 const failedOrderPausesMs = [1, 4, 16, 60, 240, 720, 1_440].map((minutes) => minutes * minuteMs);
 const caOutagePausesMs = [10_000, 30_000, minuteMs, 5 * minuteMs, 15 * minuteMs];
 const dnsProviderPausesMs = [5_000, 15_000, 30_000, minuteMs, 2 * minuteMs, 5 * minuteMs];
@@ -66,8 +71,11 @@ function pauseAt(pausesMs: readonly number[], index = 0): number {
 	return pausesMs[Math.min(index, pausesMs.length - 1)] ?? 0;
 }
 
-/** Returns the next step for a host, and when it is due. */
-export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs: number): Step {
+/**
+ * Returns the next step for a host, and when it is due. `addedAtMs` is set for a domain that was given to a service,
+ * which is never ordered without a successful check.
+ */
+export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs: number, addedAtMs?: number): Step {
 	const { certificate, order, retryAtMs = 0, uncheckedAtMs } = state.record;
 	const { pausedUntilMs = 0 } = state.limits;
 	if (order !== undefined) return { kind: "resume", atMs: Math.max(order.resumeAtMs, pausedUntilMs) };
@@ -87,11 +95,22 @@ export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs:
 		return { kind: isCheckStillValid ? "order" : "check", atMs: dueMs };
 	}
 
+	if (addedAtMs !== undefined)
+		return { kind: "check", atMs: Math.max(dueMs, nextDomainCheckMs(state.record, check, addedAtMs)) };
+
 	// The last check has failed. Either repeat it or order anyway, whichever is due first.
 	const isChecked = false;
 	const checkMs = Math.max(dueMs, check.atMs + pauseAt(checkPausesMs, check.failures - 1));
 	const uncheckedMs = Math.max(dueMs, uncheckedAtMs ?? Number.POSITIVE_INFINITY, allowedAtMs(state, isChecked));
 	return uncheckedMs < checkMs ? { kind: "order-unchecked", atMs: uncheckedMs } : { kind: "check", atMs: checkMs };
+}
+
+function nextDomainCheckMs({ checkProblem }: HostRecord, { atMs, failures }: LastCheck, addedAtMs: number): number {
+	if (checkProblem === undefined && failures <= unreportedChecks) return atMs + pauseAt(checkPausesMs, failures - 1);
+
+	const intervalMs =
+		domainIntervalsMs.findLast((each) => each <= (atMs - addedAtMs) / 10) ?? pauseAt(domainIntervalsMs);
+	return (Math.floor(atMs / intervalMs) + 1) * intervalMs;
 }
 
 /**

@@ -12,7 +12,7 @@ import { accountKind, retiredAccountKeys } from "./account-key.ts";
 import { DnsChallenges } from "./dns-challenges.ts";
 import { commandTarget } from "./dns-command.ts";
 import { awaitToken, checkHost } from "./host-check.ts";
-import { Orderer } from "./orderer.ts";
+import { Orderer, type OrdererDependencies } from "./orderer.ts";
 import { AcmeCa } from "./protocol.ts";
 
 export interface OrderingDependencies {
@@ -23,12 +23,21 @@ export interface OrderingDependencies {
 	/** The hash of the CA's ACME directory URL, which identifies the CA in KV keys. */
 	readonly authority: string;
 	readonly hosts: ReadonlySet<string>;
+	readonly addedAtMs?: OrdererDependencies["addedAtMs"];
 }
 
 const hostsFile = "/etc/hosts";
 
 /** Creates and starts an `Orderer`, and wires it to the lock in the KV store, the ACME client and DNS. */
-export function startOrderer({ settings, sharing, runtime, copies, authority, hosts }: OrderingDependencies): Orderer {
+export function startOrderer({
+	settings,
+	sharing,
+	runtime,
+	copies,
+	authority,
+	hosts,
+	addedAtMs,
+}: OrderingDependencies): Orderer {
 	const { client, clock, random, log, onChange } = runtime;
 	const { records, secret } = sharing;
 	const lockOptions = {
@@ -51,6 +60,7 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 		secret,
 		caHash: authority,
 		hosts,
+		addedAtMs,
 		clock,
 		random,
 		log,
@@ -70,7 +80,10 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 
 			return {
 				signal,
-				check: (host) => challenges.check(host, checkHttp, signal),
+				// A service's domain must lead here even if DNS-01 could validate it, or an application could get certificates
+				// for any name in the provider's zones.
+				check: (host) =>
+					addedAtMs?.(host) === undefined ? challenges.check(host, checkHttp, signal) : checkHttp(host),
 				prepare: (host, hasFailed) => challenges.prepare(host, checkHttp, signal, hasFailed),
 				ca: new AcmeCa({
 					...settings,

@@ -9,6 +9,7 @@ import {
 } from "../../../protocol/routes/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { addDomain, rejectGivenHost, rejectInternalTargets, removeDomain } from "./domains.ts";
 import { externalRouteOperations, readExternalInstances, withStaleInstancesRemoved } from "./external.ts";
 import { projectFlag, removeVacantRoute } from "./owners.ts";
 
@@ -23,19 +24,30 @@ const routeKeyPattern = /^route(?:_\d+)?$/;
 const owningRoutePattern = /(?<=^|^warning_|^translated_order_)route(?:_\d+)?(?=_|$)/;
 
 export const routesAdd = simpleCommand({
-	usage: "[options] ADDRESS URL... [OPTION=VALUE...]",
+	usage: "[options] ADDRESS (SERVICE | URL... [OPTION=VALUE...])",
 	about:
-		"Route an address to a host outside Docker. Requests are balanced across the URLs. Adding the address again replaces its URLs and options.",
+		"Give a domain to a service, or route an address to a host outside Docker. Requests are balanced across the URLs. Adding the address again replaces its URLs and options.",
 	examples: [
+		"disco routes add shop.customer.example web",
 		"disco routes add nas.example.com https://192.168.1.20:5001",
 		"disco routes add printer.example.com http://printer.lan allow=lan",
 	],
 	flags,
 	async run({ values, rest }, io) {
 		const words = rest.filter((word) => !isOption(word));
-		requireArguments(words, 2, 51, "an ADDRESS and 1 to 50 URLs");
+		requireArguments(words, 2, 51, "an ADDRESS, and a SERVICE or 1 to 50 URLs");
 		const [addressText = "", ...urls] = words;
 		rejectArgumentAfterOption(rest);
+
+		const [service = ""] = urls;
+		if (urls.length === 1 && isBareWord(service)) {
+			if (rest.some(isOption))
+				throw new DiscoError("ARGUMENT_INVALID", "a domain has the options of its service's own route; set them there");
+
+			const host = await withClient(values, io, (client) => addDomain(client, addressText, service));
+			io.stdout(`Gave ${host} to the service ${service}. Run "disco routes ${host}" to see the domain's state\n`);
+			return 0;
+		}
 		rejectBareWord(urls);
 
 		const address = parseRouteAddress(addressText);
@@ -48,6 +60,8 @@ export const routesAdd = simpleCommand({
 		const meta = { route, ...Object.fromEntries([...options].map(([name, value]) => [`route_${name}`, value])) };
 
 		const name = await withClient(values, io, async (client) => {
+			await rejectInternalTargets(client, address, urls);
+			await rejectGivenHost(client, address);
 			const { changes, emptied } = await planRemoval(client, address);
 			// If a service had only this address, reuse its name, so that the route is not interrupted.
 			const name = emptied[0] ?? (await pickServiceName(client, address));
@@ -62,7 +76,8 @@ export const routesAdd = simpleCommand({
 
 export const routesRemove = simpleCommand({
 	usage: "[options] ADDRESS",
-	about: "Remove a route created by disco routes add or disco routes import, or one that has lost all its instances.",
+	about:
+		"Remove a domain or route created by disco routes add or disco routes import, or one that has lost all its instances.",
 	examples: ["disco routes remove nas.example.com"],
 	flags: { ...projectFlag, ...flags },
 	async run({ values, rest }, io) {
@@ -73,7 +88,7 @@ export const routesRemove = simpleCommand({
 		await withClient(values, io, async (client) => {
 			const { changes, emptied } = await planRemoval(client, address);
 			if (changes.length + emptied.length > 0) await applyChanges(client, emptied, changes);
-			else if (!(await removeVacantRoute(client, address, values.project)))
+			else if (!(await removeDomain(client, address)) && !(await removeVacantRoute(client, address, values.project)))
 				throw new DiscoError(
 					"ROUTE_UNKNOWN",
 					`${route} is not a manually added route, or the token lacks permission to read it; to remove a container's route, stop the container first`,
@@ -88,6 +103,10 @@ export const routesRemove = simpleCommand({
 /** Returns whether an argument has the form `OPTION=VALUE`. */
 function isOption(word: string): boolean {
 	return /^[\w-]+=/.test(word);
+}
+
+function isBareWord(word: string): boolean {
+	return !/[.:]/.test(word);
 }
 
 /**
@@ -110,7 +129,7 @@ function rejectArgumentAfterOption(words: readonly string[]): void {
  * otherwise become targets, and the route would be unprotected.
  */
 function rejectBareWord(urls: readonly string[]): void {
-	const bareWord = urls.find((url) => !/[.:]/.test(url));
+	const bareWord = urls.find(isBareWord);
 	if (bareWord !== undefined)
 		throw new DiscoError("ARGUMENT_INVALID", `"${bareWord}" is neither a URL nor OPTION=VALUE`);
 }

@@ -2,7 +2,7 @@ import { lookupPath, matchRoute, routeKey } from "../../../balancer/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { formatColumns } from "../../../lib/terminal/columns.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
-import type { RouteInstanceReport, RouteTraffic } from "../../../protocol/api/index.ts";
+import type { Domain, RouteInstanceReport, RouteTraffic } from "../../../protocol/api/index.ts";
 import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import {
 	certificateText,
@@ -84,6 +84,12 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 				Reason: explainMismatch(each) ?? explainPrecedence(each),
 			})),
 	};
+}
+
+/** Finds the domain of a service that serves a URL. Error: `ROUTE_INVALID`. */
+export function matchDomain(url: string, domains: readonly Domain[]): Domain | undefined {
+	const { host } = parseRequestedAddress(url);
+	return domains.find(({ Name, State }) => Name === host && State !== "refused");
 }
 
 /** Parses a URL the same way as the balancer's route lookup. */

@@ -2,14 +2,17 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { fittedColumns, oneLine } from "../../../lib/terminal/columns.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
-import { balancerCodes, type Problem } from "../../../protocol/api/index.ts";
+import { balancerCodes, type Domain, type Problem } from "../../../protocol/api/index.ts";
+import { reportedDomains } from "../../../protocol/routes/domain-states.ts";
 import { certificateText, type MergedRoute, mergeRoutes } from "../../../protocol/routes/index.ts";
 import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../protocol/routes/local-routes.ts";
 import { readStatus } from "../../../status/client/read-status.ts";
+import { hasLeader } from "../../../status/conclusions.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { formatRouteMatch, matchRoutes, type RouteMatch } from "./explain.ts";
+import { formatDomains, hasDomainProblem, readDomains } from "./domains.ts";
+import { formatRouteMatch, matchDomain, matchRoutes, type RouteMatch } from "./explain.ts";
 
 const problemsExitCode = 2;
 const localRoutesAgeMsMax = 10_000;
@@ -17,7 +20,7 @@ const localRoutesAgeMsMax = 10_000;
 export const routesList = simpleCommand({
 	usage: "[options] [URL]",
 	about: `Print the routes of all balancers with their certificates, problems and warnings, or explain which route matches a URL. Exits with 2
-if there is a problem. Use add and remove to manage routes to hosts outside Docker, options to define option sets, import to read
+if there is a problem. Use add and remove to manage domains and hosts outside Docker, options to define option sets, import to read
 Traefik's files, reserve and release to decide who may use a host, and ca to print the CA for local names. Use log to see why requests
 failed, ban, unban and bans to keep clients out, and move to point a database's internal name at another instance.`,
 	examples: [
@@ -34,11 +37,18 @@ failed, ban, unban and bans to keep clients out, and move to point a database's 
 		requireArguments(rest, 0, 1, "at most one URL");
 		const json = wantsJson(values.format);
 
-		const { routes, problems, balancers } = await withClient(values, io, readRoutes).catch(readLocalRoutes);
+		const { routes, domains, problems, balancers } = await withClient(values, io, readRoutes).catch(readLocalRoutes);
 		printBalancerProblems({ problems, balancers }, io);
 		const isHealthy = balancers.length > 0 && problems.length === 0;
 
 		const [url] = rest;
+		const domain = url === undefined ? undefined : matchDomain(url, domains);
+		if (domain !== undefined) {
+			const match = { URL: url, Route: null, Redirected: false, Others: [], Domain: domain };
+			io.stdout(json ? jsonText(match) : formatDomains([domain], io.columns));
+			return isHealthy && domain.State === "ok" ? 0 : problemsExitCode;
+		}
+
 		if (url !== undefined) {
 			const match = await checkFirewall(matchRoutes(url, routes), io);
 			if (json) io.stdout(jsonText(match));
@@ -52,12 +62,19 @@ failed, ban, unban and bans to keep clients out, and move to point a database's 
 		if (json) io.stdout(jsonText(routes));
 		else if (routes.length > 0) io.stdout(formatRoutes(routes, io) + formatWarnings(routes));
 		else if (isHealthy) io.stdout("No routes yet. Add one: docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE\n");
-		return isHealthy && routes.every(({ State }) => State === "ok") ? 0 : problemsExitCode;
+		if (!json && domains.length > 0) io.stdout(`\n${formatDomains(domains, io.columns)}`);
+
+		return isHealthy && routes.every(({ State }) => State === "ok") && !domains.some(hasDomainProblem)
+			? 0
+			: problemsExitCode;
 	},
 });
 
 /** Prints the reasons why routes may be missing from the output or broken. */
-function printBalancerProblems({ problems, balancers }: Omit<RoutesState, "routes">, io: CommandIo): void {
+function printBalancerProblems(
+	{ problems, balancers }: Pick<RoutesState, "problems" | "balancers">,
+	io: CommandIo,
+): void {
 	for (const problem of problems) io.stderr(problem);
 
 	for (const { Host, RoutesLeftOut = 0 } of balancers) {
@@ -82,6 +99,7 @@ async function checkFirewall(match: RouteMatch, { env }: CommandIo): Promise<Rou
 
 interface RoutesState {
 	readonly routes: readonly MergedRoute[];
+	readonly domains: readonly Domain[];
 	readonly balancers: readonly { readonly Host: string; readonly RoutesLeftOut?: number }[];
 	/** Formatted explanations of why routes may be missing or broken. */
 	readonly problems: readonly string[];
@@ -98,7 +116,18 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 	// Report only the problems that affect the list of routes: those of the balancers, a missing leader (then only the
 	// queried agent's balancers are known), and a limited token if it may be the reason for an empty list.
 	const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
-	return { routes, balancers, problems: allProblems.filter(({ Code }) => codes.includes(Code)).map(formatProblem) };
+	const problems = allProblems.filter(({ Code }) => codes.includes(Code)).map(formatProblem);
+
+	// Only the leader can list all domains, and a limited agent cannot. The status still has those that do not work.
+	const reported = [...reportedDomains([{ Domains: { Index: 0, Groups: status?.Domains ?? [] } }]).values()];
+	const domains =
+		status === undefined || !hasLeader(status)
+			? reported
+			: await readDomains(client).catch((error: unknown) => {
+					if (isHttpStatus(error, 403)) return reported;
+					throw error;
+				});
+	return { routes, domains, balancers, problems };
 }
 
 /**
@@ -110,7 +139,12 @@ function readLocalRoutes(error: unknown): RoutesState {
 	if (!existsSync(path) || Date.now() - statSync(path).mtimeMs > localRoutesAgeMsMax) throw error;
 
 	const report = JSON.parse(readFileSync(path, "utf8")) as LocalRoutes;
-	return { routes: mergeRoutes([report]), balancers: [report], problems: report.Causes.map(formatProblem) };
+	return {
+		routes: mergeRoutes([report]),
+		domains: [],
+		balancers: [report],
+		problems: report.Causes.map(formatProblem),
+	};
 }
 
 function formatProblem({ Text: text, Advice: advice = "" }: Pick<Problem, "Text" | "Advice">): string {

@@ -14,6 +14,7 @@ import { settings } from "../../settings.ts";
 import { capitalize, pluralize } from "../../words.ts";
 import { summarizeStates } from "../summary.ts";
 import { Charts } from "./charts.tsx";
+import { Domains } from "./domains.tsx";
 import { FailedRequests } from "./failed-requests.tsx";
 import { Path } from "./path.tsx";
 import { RouteLink } from "./route-link.tsx";
@@ -77,6 +78,7 @@ export function RoutesPage() {
 					);
 				}}
 			</Loaded>
+			<Domains />
 		</>
 	);
 }

@@ -44,14 +44,20 @@ function redactTrace(requester: Requester, trace: Trace): Trace {
 
 /**
  * Removes routes from a tool's report unless the caller may read the route's service and the nodes of all its
- * instances. The nodes matter because a route's problem descriptions mention its instances.
+ * instances. The nodes matter because a route's problem descriptions mention its instances. Domains need only the
+ * permission for their service.
  */
 export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "node", name: string) => boolean): Tool {
 	const routes = tool.Routes?.filter(
 		({ Service, Instances }) =>
 			mayRead("service", Service) && Instances.every(({ Node: node }) => mayRead("node", node)),
 	);
-	return routes === undefined || routes.length === tool.Routes?.length ? tool : { ...tool, Routes: routes };
+	const shown = routes === undefined || routes.length === tool.Routes?.length ? tool : { ...tool, Routes: routes };
+
+	const { Domains: domains } = tool;
+	const Groups = domains?.Groups.filter(({ Service }) => mayRead("service", Service)) ?? [];
+	if (domains === undefined || Groups.length === domains.Groups.length) return shown;
+	return { ...shown, Domains: { ...domains, Groups, IsTruncated: true } };
 }
 
 /** Removes the containers of the projects whose deployments the caller may not read. */
