@@ -201,7 +201,7 @@ export function changesMark(command: Command): boolean {
 function emptyingError(key: string): DiscoError {
 	return new DiscoError(
 		"KV_SECRET_REFUSED",
-		`key ${key} is a secret, which an ordinary write cannot empty; delete the key instead`,
+		`key ${key} is a secret, which an ordinary write cannot empty; to change it, use disco kv put -secret`,
 	);
 }
 

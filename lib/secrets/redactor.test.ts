@@ -7,6 +7,18 @@ test("the previous value of a secret stays hidden when the current one is read a
 	expect(redactor.redact("first-secret second-secret")).not.toContain("-secret");
 });
 
+test.each([
+	["unknown keyword 'Zebra7Quokka/p@ss' in 'global' section", "unknown keyword '[redacted]' in 'global' section"],
+	['"{"pw": Zebra7Quok"... is not valid JSON', '"{"pw": [redacted]"... is not valid JSON'],
+	["...okka/p@ss, and 7Quokka", "...[redacted], and [redacted]"],
+	["Zebra is too short to tell\n", "Zebra is too short to tell\n"],
+])("hides the parts of a secret in %j", (message, expected) => {
+	const redactor = new Redactor();
+	redactor.add("a", 'Zebra7Quokka/p@ss "W0rd"');
+	expect(redactor.redactParts(message)).toBe(expected);
+	expect(redactor.redact(message)).toBe(message);
+});
+
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 test.each([

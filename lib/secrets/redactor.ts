@@ -10,6 +10,8 @@ export const redacted = "[redacted]";
 export const secretLengthMin = 4;
 /** Secrets shorter than this are redacted only where they form a whole word, and not inside a longer word. */
 const substringLengthMin = 8;
+/** `redactParts` hides each run of this many characters of a secret. */
+const partLength = 6;
 
 /** Tracks the secrets of a process and removes them from messages. */
 export class Redactor {
@@ -53,6 +55,28 @@ export class Redactor {
 			});
 		}
 		return result;
+	}
+
+	/**
+	 * Like `redact`, but also hides parts of secrets, as a parser quotes them around a mistake. It is only for such
+	 * output, because it also hides ordinary words that occur in a secret.
+	 */
+	redactParts(message: string): string {
+		const text = this.redact(message);
+		const starts = new Map<string, number[]>();
+		for (let at = 0; at + partLength <= text.length; at++) {
+			const part = text.slice(at, at + partLength);
+			if (starts.get(part)?.push(at) === undefined) starts.set(part, [at]);
+		}
+
+		const isHidden = new Uint8Array(text.length);
+		for (const secret of this.#texts ?? [])
+			for (let at = 0; at + partLength <= secret.length; at++) {
+				const part = secret.slice(at, at + partLength);
+				for (const start of starts.get(part) ?? []) isHidden.fill(1, start, start + partLength);
+				starts.delete(part);
+			}
+		return text.replaceAll(/./gs, (unit, at: number) => (isHidden[at] ? (isHidden[at - 1] ? "" : redacted) : unit));
 	}
 
 	/** Returns a logger that removes the secrets from every line. */

@@ -1,6 +1,6 @@
 /**
- * Returns the texts to hide for the value of a secret key. If it is a JSON document, these include each string in it,
- * because a template uses them one by one, like the fields of a secret from Vault.
+ * Returns the texts to hide for the value of a secret key. If it is a JSON document, these include each string and
+ * number in it, because a template uses them one by one, like the fields of a secret from Vault.
  */
 export function secretTexts(value: string): readonly string[] {
 	const texts = [value];
@@ -8,7 +8,7 @@ export function secretTexts(value: string): readonly string[] {
 
 	try {
 		JSON.parse(value, (_, member: unknown) => {
-			if (typeof member === "string") texts.push(member);
+			if (typeof member === "string" || typeof member === "number") texts.push(String(member));
 			return member;
 		});
 	} catch {

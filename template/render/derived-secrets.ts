@@ -91,8 +91,10 @@ export class DerivedSecrets {
 	}
 }
 
+/** A number counts as its text, because a secret can be one. */
 function unwrap(value: unknown): unknown {
-	return value instanceof Typed ? value.raw : value;
+	const raw = value instanceof Typed ? value.raw : value;
+	return typeof raw === "number" || typeof raw === "bigint" ? String(raw) : raw;
 }
 
 function isObject(value: unknown): value is object {

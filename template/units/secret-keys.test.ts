@@ -7,7 +7,10 @@ import { excerptOf } from "../render/source-excerpt.ts";
 import type { Pacer } from "../runner/index.ts";
 import { loadTemplate } from "./load-template.ts";
 
-const values: Readonly<Record<string, string>> = { "db/password": "hush-hush", "db/json": '{"password": "hush-json"}' };
+const values: Readonly<Record<string, string>> = {
+	"db/password": "hush-hush",
+	"db/json": '{"password": "hush-json", "pin": 73914682}',
+};
 const pairs = Object.entries(values).map(([Key, value]) => ({ Key, Value: btoa(value), Flags: 0, Secret: true }));
 const respond = async (value: unknown) => ({ value, index: 1 });
 const client = {
@@ -73,7 +76,7 @@ it("the reason why a balancer's partial has failed shows no secret key's value",
 
 it("gives the log and the status the strings of a JSON value to hide", async () => {
 	const { secrets } = await fetch(keyDependency("db/json"));
-	expect(secrets?.texts).toEqual([values["db/json"], "hush-json"]);
+	expect(secrets?.texts).toEqual([values["db/json"], "hush-json", "73914682"]);
 });
 
 it.each([
@@ -88,6 +91,7 @@ it.each([
 		'{{ define "p" }}x{{ key "db/password" }}{{ end }}{{ executeTemplate "p" | toUpper | keyExists }}',
 		"kv.get([redacted])",
 	],
+	["go", '{{ (key "db/json" | parseJSON).pin | add 1 | printf "%.0f" | keyExists }}', "kv.get([redacted])"],
 	["handlebars", '{{keyExists (toUpper (key "db/password"))}}', "kv.get([redacted])"],
 	["handlebars", '{{keyExists (join "_" (split "-" (toUpper (key "db/password"))))}}', "kv.get([redacted])"],
 ])("the query of the %s template %j, whose name is made from a secret, is hidden", async (engine, contents, shown) => {

@@ -37,6 +37,7 @@ async function prepare(settings: string, { isSecret = false, dry = false } = {})
 		print,
 		warnsAboutReadableSecrets: true,
 		marksPending: true,
+		redactOutput: String,
 		written: new WrittenFiles((text: string) => Buffer.from(text), silentLogger),
 		leftovers: createLeftovers(() => {}),
 		proxy: withoutHaproxy as UnitDependencies["proxy"],

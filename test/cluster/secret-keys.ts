@@ -170,7 +170,7 @@ export function testSecretKeys({ rotatesKeys }: { readonly rotatesKeys: boolean 
 		const config = join(wanted, "check.hcl");
 		writeFileSync(
 			config,
-			`template { source = "${template}" destination = "${rendered}2" check = "cat {{.Src}}; false" }`,
+			`template { source = "${template}" destination = "${rendered}2" check = "cat {{.Src}}; cut -c 1-15 {{.Src}}; false" }`,
 		);
 		expect((await tool("disco-template", "-once", `-config=${config}`)).stderr).toContain("[redacted]");
 		// The file still has the secret when its template no longer uses one.
