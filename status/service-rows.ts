@@ -163,7 +163,7 @@ function buildRow(summary: ServiceCounts, circumstances: Circumstances): Service
 function buildRowAfterLoss(name: string, row: ServiceRow | undefined, servers: readonly LostServer[]): ServiceRow {
 	const loss = `lost with ${servers.map(({ Name }) => Name).join(", ")}`;
 	if (row === undefined) {
-		const changedMs = Math.max(...servers.map(({ Removed }) => Date.parse(Removed)));
+		const changedMs = Math.max(...servers.map(({ Failed, Removed }) => Date.parse(Failed ?? Removed)));
 		return {
 			name,
 			state: "DOWN",

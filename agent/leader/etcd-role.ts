@@ -81,7 +81,8 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 
 		for (const { id, name, address, status } of etcdServers()) {
 			if (status !== "failed") continue;
-			await deps.lost.remember({ id, name, address });
+			const failedMs = pool.health().find((each) => each.id === id)?.stableSinceMs;
+			await deps.lost.remember({ id, name, address, failedMs });
 			logger.info("autopilot: remove", { server: name, why: "it failed" });
 			await deps.forceLeave(name);
 		}

@@ -40,11 +40,11 @@ function leader(services: readonly string[]) {
 
 it("keeps a server and its services through new settings and a snapshot", async () => {
 	const { lost, apply, machine, listed } = leader(["web", "billing", "web"]);
-	await lost.remember({ id, name: undefined, address });
+	await lost.remember({ id, name: undefined, address, failedMs: 1_000 });
 	apply({ kind: "deregister", deregistration: { node: "s3" } });
 	await lost.remember({ id, name: "s3", address });
 	apply({ kind: "autopilot", content: { ...autopilotDefaults, minQuorum: 3 } });
-	expect(listed()).toMatchObject([{ id, name: "s3", address, services: ["billing", "web"], instanceCount: 3 }]);
+	expect(listed()).toMatchObject([{ id, name: "s3", address, failedMs: 1_000, services: ["billing", "web"], instanceCount: 3 }]);
 	const restored = newStore();
 	await createStateMachine(restored).restore(machine.snapshot());
 	expect(restored.autopilot().value).toMatchObject({ minQuorum: 3, lostServers: listed() });

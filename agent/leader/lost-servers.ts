@@ -18,7 +18,12 @@ export interface LostServers {
 	 * Records a server and the names of its services. Call this before they are removed. `name` is undefined if gossip no
 	 * longer knows the server. Fails if the write fails.
 	 */
-	remember(server: { readonly id: string; readonly name: string | undefined; readonly address: string }): Promise<void>;
+	remember(server: {
+		readonly id: string;
+		readonly name: string | undefined;
+		readonly address: string;
+		readonly failedMs?: number | undefined;
+	}): Promise<void>;
 	/**
 	 * Forgets the lost servers that share an ID or name with one of these working servers, and those removed by
 	 * `disco cluster remove`.
@@ -50,7 +55,7 @@ export function createLostServers(parts: {
 	}
 
 	return {
-		async remember({ id, name: gossipName, address }) {
+		async remember({ id, name: gossipName, address, failedMs }) {
 			// If an earlier attempt already recorded the server, keep that record, because it may list services that have
 			// since been deregistered.
 			if (readLostServers().some((each) => each.id === id)) return;
@@ -62,6 +67,7 @@ export function createLostServers(parts: {
 				id,
 				name,
 				address,
+				...(failedMs === undefined ? {} : { failedMs: Math.round(failedMs) }),
 				removedMs: Math.round(clock.nowMs()),
 				services,
 				instanceCount: instances.length,

@@ -124,8 +124,10 @@ export function createRaftDuties(parts: {
 				}
 
 				const { id } = step;
+				const address = current.servers.find((each) => each.id === id)?.address ?? "";
+				const failedMs = current.health.find((each) => each.id === id)?.stableSinceMs;
 				// Record the server first, so that it cannot vanish without a trace if the leader fails between the two steps.
-				await lost.remember({ id, name, address: current.servers.find((each) => each.id === id)?.address ?? "" });
+				await lost.remember({ id, name, address, failedMs });
 				await applyStep(step);
 			}
 		},

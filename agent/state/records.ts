@@ -319,6 +319,8 @@ export interface LostServer {
 	readonly name: string;
 	/** `host:port` of its server port. */
 	readonly address: string;
+	/** When the leader first saw it fail. Older versions do not record this. */
+	readonly failedMs?: number;
 	/** When it was removed, in milliseconds since the Unix epoch. */
 	readonly removedMs: number;
 	/** Names of the services that had instances on it. The list may be truncated. */

@@ -24,6 +24,8 @@ export interface ChangeRecord {
 	readonly starting?: "before" | "after" | undefined;
 	/** Set if an instance or node was removed: the last status of its checks, or `starting`, by check ID. */
 	readonly checks?: Readonly<Record<string, string>> | undefined;
+	/** Set if an instance was removed from a failed node that stays, so that it was not lost with the node. */
+	readonly isDeregistered?: boolean | undefined;
 	readonly author?: string;
 	readonly note?: string;
 	/** Set if the entry summarizes several changes (to a flapping object, or to many keys in one write): their number. */

@@ -97,6 +97,18 @@ describe("the timeline", () => {
 		expect(read({ kinds: ["node"] })[0]?.checks).toEqual({ serfHealth: "critical" });
 	});
 
+	it.each([
+		["with its node", {}, undefined],
+		["alone", { serviceId: "web-1" }, true],
+	])("says whether an instance on a failed node was removed %s", (_, target, isDeregistered) => {
+		const { store, register, read } = start();
+		register(1, "n1", { checks: [checkContent("serfHealth", { status: "critical" })] });
+		store.deregister(100, { node: "n1", ...target }, at(2));
+
+		const [removal] = read({ kinds: ["service"] });
+		expect([removal?.after, removal?.isDeregistered]).toEqual([undefined, isDeregistered]);
+	});
+
 	it("has one entry for a check that changes all the time", () => {
 		const { status, read } = start();
 		for (let change = 1; change <= 30; change++) status(change / 10, change % 2 === 1 ? "passing" : "critical");

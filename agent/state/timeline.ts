@@ -158,7 +158,7 @@ export class Timeline {
 			}
 
 			let order = 0;
-			for (const change of withoutImplied(pending))
+			for (const change of withoutImplied(markDeregistration(pending)))
 				this.#appendOrMerge(stampChange(change, this.#index, order++, origin));
 			this.#dropOldest(origin.timeMs);
 		}
@@ -386,6 +386,21 @@ function estimateBytes(record: ChangeRecord): number {
 
 function isBefore(record: ChangeRecord, { index, order }: { readonly index: number; readonly order: number }): boolean {
 	return record.index < index || (record.index === index && record.order < order);
+}
+
+/** Marks the instances that a write removes from a failed node, unless it also removes that node. */
+function markDeregistration(changes: readonly Change[]): readonly Change[] {
+	const isOnFailedNode = ({ checks }: Change) => checks?.["serfHealth"] === "critical";
+	if (!changes.some(isOnFailedNode)) return changes;
+
+	const removedNodes = new Set(
+		changes.filter(({ kind, after }) => kind === "node" && after === undefined).map(({ node }) => foldCase(node ?? "")),
+	);
+	return changes.map((change) =>
+		isOnFailedNode(change) && !removedNodes.has(foldCase(change.node ?? ""))
+			? { ...change, isDeregistered: true }
+			: change,
+	);
 }
 
 /**

@@ -194,10 +194,11 @@ function toMemberFact({ id, node, address, serfStatus }: AutopilotHealth["server
 }
 
 function toLostServerFacts({ lostServers = [] }: AutopilotHealth): Facts["lostServers"] {
-	return lostServers.map(({ id, name, address, removedMs, services, instanceCount }) => ({
+	return lostServers.map(({ id, name, address, removedMs, failedMs = removedMs, services, instanceCount }) => ({
 		ID: id,
 		Name: name,
 		Address: address,
+		Failed: new Date(failedMs).toISOString(),
 		Removed: new Date(removedMs).toISOString(),
 		Services: services,
 		Instances: instanceCount,

@@ -86,6 +86,8 @@ export interface LostServer {
 	readonly ID: string;
 	readonly Name: string;
 	readonly Address: string;
+	/** When the leader first saw it fail (RFC 3339). Older agents omit this. */
+	readonly Failed?: string;
 	/** When it was removed (RFC 3339). */
 	readonly Removed: string;
 	/** Names of the services that ran on it: at most 50, and only those that the token may read. */

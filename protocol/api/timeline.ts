@@ -40,6 +40,8 @@ export interface TimelineEntry {
 	 * An instance has those of its node too. Older servers do not report this.
 	 */
 	readonly Checks?: Readonly<Record<string, string>>;
+	/** Set if an instance was removed from a failed node that stays, so that it was not lost with the node. */
+	readonly IsDeregistered?: boolean;
 	/** Who made the change, if known. */
 	readonly Author?: string;
 	/** The note that the author attached to the change. */

@@ -234,6 +234,18 @@ it("does not say which of two separate servers has the data", () => {
 	expect(found?.advice).toMatch(/^find out which data you want to keep.*\n1. Save both.*\n.*Do not delete it/);
 });
 
+it("does not take a lost server that is returning for one with separate data", () => {
+	const returning = serverMember("n2");
+	const lost = { Name: "n2", Address: "", Removed: "2026-01-02T03:04:05.000Z", Services: [], Instances: 0 };
+	const codes = (ID: string) =>
+		findings({ ...healthy, members: [serverMember("n1"), returning], lostServers: [{ ...lost, ID }] }, nowMs)
+			.map(({ code }) => code)
+			.filter((code) => code.startsWith("SERVER_"));
+
+	expect(codes(returning.Tags["id"] ?? "")).toEqual(["SERVER_LOST"]);
+	expect(codes("the ID before its data was removed")).toContain("SERVER_SEPARATE");
+});
+
 it("names a server that autopilot removed, with its services", () => {
 	const lost = { ID: "3", Name: "s3", Address: "10.0.0.3:8300", Removed: "2026-01-02T03:04:05.000Z" };
 	const found = (lostServers: Facts["lostServers"]) =>

@@ -56,7 +56,7 @@ function describeLostServer(server: LostServer, isOnEtcd: Facts["isOnEtcd"]): Fi
 	const createFinding = hadInstances ? failure : warning;
 	return createFinding("server-lost", text, advice, {
 		...about("node", server.Name),
-		Since: server.Removed,
+		Since: server.Failed ?? server.Removed,
 		Reason: `Stopped responding and was removed${describeLostInstances(server)}`,
 	});
 }

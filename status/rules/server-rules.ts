@@ -291,10 +291,13 @@ function findUnhealthyServers({ servers, members, leader }: Facts): readonly Fin
  * Finds servers that are in the gossip pool but not in the Raft configuration. Usually, two servers were both started
  * with `-bootstrap`.
  */
-function findSeparateServers({ servers, members, leader, node }: Facts): readonly Finding[] {
+function findSeparateServers({ servers, lostServers, members, leader, node }: Facts): readonly Finding[] {
 	if (leader === "" || servers.length === 0) return [];
 
-	const known = new Set(servers.map(({ id }) => id));
+	// A lost server that returns with its ID has our data, and is in the pool before the leader adds it again. Until then,
+	// `server-lost` reports it.
+	const lostIds = "error" in lostServers ? [] : lostServers.map(({ ID }) => ID);
+	const known = new Set([...servers.map(({ id }) => id), ...lostIds]);
 	// Servers of another incarnation (a restored copy of the cluster) are skipped, because the `two-incarnations` problem
 	// covers them.
 	const agentIncarnation = findAgentIncarnation({ members, node });

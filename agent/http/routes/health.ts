@@ -65,7 +65,7 @@ export const healthRoutes: readonly Route[] = [
 			GET: {
 				summary: "List the instances of a service with nodes and checks",
 				item: "service",
-				query: ["catalog", "tag", "passing", "brief", "starting"],
+				query: ["catalog", "service", "tag", "passing", "brief", "starting"],
 			},
 		},
 		isCacheable: true,
@@ -112,12 +112,14 @@ function checksOperation(
 
 async function listInstances(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
-	if (request.item === "") throw badRequest("Missing service name");
+	// A browser cannot send the names `.` and `..` in a path. Consul has no such parameter.
+	const name = request.item || (context.config.compat ? "" : (request.query.first("service") ?? ""));
+	if (name === "") throw badRequest("Missing service name");
 	const filter = compileFilterParam(request, "health-service");
 	const criteria = { tags: request.query.all("tag"), passing: parsePassingParam(request) };
 
 	const result = await context.endpoints.health.service(
-		request.item,
+		name,
 		Object.assign(read, criteria, parseNodeMetaParams(request)),
 	);
 

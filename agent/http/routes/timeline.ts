@@ -119,6 +119,7 @@ function entryJson(change: ChangeRecord) {
 		Output: output,
 		Starting: change.starting,
 		Checks: change.checks,
+		IsDeregistered: change.isDeregistered,
 		Author: author,
 		Note: note,
 		Changes: changes,

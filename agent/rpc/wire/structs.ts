@@ -191,7 +191,17 @@ export const autopilotHealth = struct({
 	),
 	/** Exists only in disco. Consul and older versions of disco skip this field. */
 	LostServers: omitEmpty(
-		list(struct({ ID: string, Name: string, Address: string, RemovedMs: i64, Services: list(string), Instances: i64 })),
+		list(
+			struct({
+				ID: string,
+				Name: string,
+				Address: string,
+				FailedMs: i64,
+				RemovedMs: i64,
+				Services: list(string),
+				Instances: i64,
+			}),
+		),
 	),
 });
 

@@ -114,9 +114,9 @@ async function readState(request: ApiRequest, { endpoints, local }: Context): Pr
 	});
 }
 
-function lostServerJson({ id, name, address, removedMs, services, instanceCount }: LostServer) {
-	const removed = new Date(removedMs).toISOString();
-	return { ID: id, Name: name, Address: address, Removed: removed, Services: services, Instances: instanceCount };
+function lostServerJson({ id, name, address, removedMs, failedMs = removedMs, services, instanceCount }: LostServer) {
+	const times = { Failed: new Date(failedMs).toISOString(), Removed: new Date(removedMs).toISOString() };
+	return { ID: id, Name: name, Address: address, ...times, Services: services, Instances: instanceCount };
 }
 
 function serverStateJson(server: ServerHealth, isReplica: boolean) {

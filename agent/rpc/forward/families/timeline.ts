@@ -1,6 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import {
 	bodyValue,
+	boolean,
 	decodeBody,
 	listOf,
 	mapOf,
@@ -55,6 +56,7 @@ const changeDecoder = objectOf(
 		output: text,
 		starting: text,
 		checks: mapOf(text),
+		isDeregistered: boolean,
 		author: text,
 		note: text,
 		changes: number,
