@@ -1,4 +1,5 @@
 import { computed, signal } from "@preact/signals";
+import { isDotSegment } from "./api/key-names.ts";
 import { root, settings } from "./settings.ts";
 import { withDatacenter } from "./short-paths.ts";
 
@@ -36,7 +37,7 @@ export function linkTo(
 	datacenter = currentPage.value.datacenter,
 ): string {
 	const names = typeof path === "string" ? [path] : path;
-	return new URL([datacenter, section, ...names].map(encodeURIComponent).join("/"), baseUrl).href;
+	return new URL([datacenter, section, ...names].map(encodeSegment).join("/"), baseUrl).href;
 }
 
 export function navigate(url: string): void {
@@ -90,8 +91,14 @@ export function interceptLinks(): void {
 	});
 }
 
+/** The names `.` and `..` get an equals sign, which is percent-encoded in all other names. */
+function encodeSegment(name: string): string {
+	return isDotSegment(name) ? `=${name}` : encodeURIComponent(name);
+}
+
 /** Decodes a path segment. Returns it unchanged if its percent-encoding is invalid. */
 function decodeSegment(part: string): string {
+	if (/^=\.\.?$/.test(part)) return part.slice(1);
 	try {
 		return decodeURIComponent(part);
 	} catch {

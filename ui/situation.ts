@@ -22,7 +22,10 @@ export const serversService = "consul";
 export interface LostServerInfo {
 	readonly name: string;
 	readonly address: string;
+	/** When it stopped responding. */
 	readonly sinceMs: number;
+	/** Undefined until autopilot has removed it. */
+	readonly removedMs?: number;
 	/**
 	 * The names of the services, and the number of instances, that were removed from the catalog with the server. Both
 	 * are empty until autopilot removes the server, because until then its instances are still in the catalog, with
@@ -34,10 +37,11 @@ export interface LostServerInfo {
 
 /** Returns the servers that autopilot has removed after a failure, followed by the failed ones that it still lists. */
 export function findLostServers(state: AutopilotState | undefined): readonly LostServerInfo[] {
-	const removed = (state?.LostServers ?? []).map(({ Name, Address, Removed, Services, Instances }) => ({
+	const removed = (state?.LostServers ?? []).map(({ Name, Address, Failed, Removed, Services, Instances }) => ({
 		name: Name,
 		address: Address,
-		sinceMs: Date.parse(Removed),
+		sinceMs: Date.parse(Failed ?? Removed),
+		removedMs: Date.parse(Removed),
 		services: Services,
 		instances: Instances,
 	}));
@@ -64,13 +68,15 @@ const removalWindowMs = 5 * 60_000;
 /**
  * Returns whether a timeline entry is the removal of the lost server's node, or of an instance or check on that node.
  */
-export function isCausedByLoss({ name, sinceMs }: LostServerInfo, { Node, After, Time }: TimelineEntry): boolean {
-	return Node === name && After === undefined && Math.abs(Date.parse(Time) - sinceMs) < removalWindowMs;
+export function isCausedByLoss({ name, sinceMs, removedMs = sinceMs }: LostServerInfo, entry: TimelineEntry): boolean {
+	if (entry.Node !== name || entry.After !== undefined || entry.IsDeregistered) return false;
+	const timeMs = Date.parse(entry.Time);
+	return Math.abs(timeMs - removedMs) < removalWindowMs && (isLoss(entry) || timeMs >= sinceMs);
 }
 
 /** Returns whether a timeline entry removes an instance or node whose agent had stopped responding. */
-export function isLoss({ Checks, FirstTime }: TimelineEntry): boolean {
-	return Checks?.["serfHealth"] === "critical" && FirstTime === undefined;
+export function isLoss({ Checks, FirstTime, IsDeregistered }: TimelineEntry): boolean {
+	return Checks?.["serfHealth"] === "critical" && FirstTime === undefined && !IsDeregistered;
 }
 
 export interface ServiceState {

@@ -44,7 +44,9 @@ it("keeps a server and its services through new settings and a snapshot", async 
 	apply({ kind: "deregister", deregistration: { node: "s3" } });
 	await lost.remember({ id, name: "s3", address });
 	apply({ kind: "autopilot", content: { ...autopilotDefaults, minQuorum: 3 } });
-	expect(listed()).toMatchObject([{ id, name: "s3", address, failedMs: 1_000, services: ["billing", "web"], instanceCount: 3 }]);
+	expect(listed()).toMatchObject([
+		{ id, name: "s3", address, failedMs: 1_000, services: ["billing", "web"], instanceCount: 3 },
+	]);
 	const restored = newStore();
 	await createStateMachine(restored).restore(machine.snapshot());
 	expect(restored.autopilot().value).toMatchObject({ minQuorum: 3, lostServers: listed() });

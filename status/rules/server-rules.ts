@@ -294,8 +294,8 @@ function findUnhealthyServers({ servers, members, leader }: Facts): readonly Fin
 function findSeparateServers({ servers, lostServers, members, leader, node }: Facts): readonly Finding[] {
 	if (leader === "" || servers.length === 0) return [];
 
-	// A lost server that returns with its ID has our data, and is in the pool before the leader adds it again. Until then,
-	// `server-lost` reports it.
+	// A lost server that returns with its ID has our data, and is in the pool before the leader adds it again. Until
+	// then, `server-lost` reports it.
 	const lostIds = "error" in lostServers ? [] : lostServers.map(({ ID }) => ID);
 	const known = new Set([...servers.map(({ id }) => id), ...lostIds]);
 	// Servers of another incarnation (a restored copy of the cluster) are skipped, because the `two-incarnations` problem

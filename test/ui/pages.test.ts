@@ -156,8 +156,9 @@ describe("services and nodes in Chromium", () => {
 
 	it("shows a server that autopilot removed, and its services, on every page", async () => {
 		const Removed = new Date().toISOString();
+		const Failed = new Date(Date.now() - 3 * 3_600_000).toISOString();
 		const LostServers = [
-			{ ID: "3", Name: "fra-3", Address: "10.0.0.13:8300", Removed, Services: ["cron", "db"], Instances: 2 },
+			{ ID: "3", Name: "fra-3", Address: "10.0.0.13:8300", Failed, Removed, Services: ["cron", "db"], Instances: 2 },
 		];
 
 		await ui.page.route(/autopilot\/state/, async (route) => {
@@ -186,6 +187,13 @@ describe("services and nodes in Chromium", () => {
 			.getByRole("link")
 			.click();
 		await page.getByRole("button", { name: "Forget fra-3" }).waitFor();
+		await page.getByText(/stopped responding 3 h ago/).waitFor();
+
+		await page.keyboard.press("Control+k");
+		await page.getByRole("combobox").fill("fra-3");
+		await page.getByRole("option", { name: /^Node fra-3/ }).waitFor();
+		await page.getByRole("combobox").fill("cron");
+		await page.getByRole("option", { name: /^Service cron.*lost with fra-3/ }).waitFor();
 		await ui.leave("404");
 	});
 

@@ -145,6 +145,13 @@ describe("actions for other nodes in Chromium", () => {
 		await button(page, "Cancel").click();
 		await agent.client.agent.deregisterService("mail");
 		await dying.stop("SIGKILL");
+		await button(page, "Remove…").waitFor();
+
+		await agent.client.catalog.deregister({ Node: "node-9", ServiceID: "search" });
+		await page.goto(`${ui.root}ui/dc1/changes?service=search`);
+		await page.getByRole("row", { name: /search.*Deregistered/ }).waitFor();
+
+		await page.goto(`${ui.root}ui/dc1/nodes/node-9`);
 		await button(page, "Remove…").click();
 		await button(page, "Remove").click();
 		await page.getByText("node-9 was removed").waitFor();

@@ -49,6 +49,36 @@ describe("search and filters in Chromium", () => {
 		await ui.leave();
 	});
 
+	it("opens a service whose name a browser drops from a path", async () => {
+		await register({ Service: "..", ID: "dots", Port: 83 });
+		const page = await ui.open("dc1/services");
+		await page.getByRole("link", { name: "..", exact: true }).click();
+		await page.getByRole("row", { name: /dots.*10.0.0.1:83/ }).waitFor();
+
+		await page.reload();
+		await page.getByRole("row", { name: /dots.*10.0.0.1:83/ }).waitFor();
+		await register({ Service: "..", ID: "more-dots", Port: 84 });
+		await page.getByRole("row", { name: /more-dots/ }).waitFor();
+		await ui.leave();
+	});
+
+	it("shows a filter that a link has set, and finds a service by its node's metadata", async () => {
+		const Service = { Service: "trial", Tags: ["canary"] };
+		await client.catalog.register({ Node: "n2", Address: "10.0.0.2", NodeMeta: { rack: "r2" }, Service });
+		const page = await ui.open("dc1/services?tag=canary");
+		await page.getByRole("link", { name: "trial" }).waitFor();
+		await page.getByRole("button", { name: /^tag: canary/ }).click();
+		await page.getByRole("link", { name: "basket" }).waitFor();
+
+		await page.getByRole("searchbox").fill("rack=r2");
+		await page.getByRole("link", { name: "basket" }).waitFor({ state: "detached" });
+		await page.getByRole("link", { name: "trial" }).waitFor();
+
+		await page.goto(`${ui.root}ui/dc1/changes?service=trial`);
+		await page.getByRole("button", { name: /^service: trial/ }).waitFor();
+		await ui.leave();
+	});
+
 	it("lists disco's own keys after the user's", async () => {
 		for (const key of ["disco/zebra-a", "zoo/zebra-b"]) await client.kv.put(key, "");
 		const page = await openFirstMatch("zebra");

@@ -94,6 +94,8 @@ it("shows an ejected instance on every page, and links to the balancer's port", 
 
 	await ui.open("dc1/services");
 	await row(page, /api 1 of 2 ejected/).waitFor();
+	await ui.open("dc1/services?status=ejected");
+	await row(page, /api 1 of 2 ejected/).waitFor();
 	await ui.open("dc1/nodes/n1");
 	await row(page, /Ejected api-2/).waitFor();
 	await ui.leave();
@@ -118,7 +120,19 @@ it("keeps an ejection on the bars of its instance after it has ended", async () 
 
 	await ui.open("dc1/nodes/n1");
 	await row(page, /pay-2.*Ejected from.*after an ejection/).waitFor();
-	await ui.leave();
+
+	await page.route("**/v1/**", (route) => route.abort());
+	await row(page, /pay-2.*Unknown since/).waitFor();
+	// By the next failed poll, the page has reacted to the outage.
+	await page.waitForEvent("requestfailed", (request) => request.url().includes("disco/verdict"));
+	expect(await row(page, /pay-2/).textContent()).toContain("Ejected from");
+
+	await page.unrouteAll({ behavior: "wait" });
+	await page.getByRole("link", { name: "Overview" }).click();
+	await page.getByRole("link", { name: /^Traffic/ }).waitFor();
+	await page.route("**/v1/**", (route) => route.abort());
+	await page.getByRole("link", { name: /^Traffic.*As of \d/ }).waitFor();
+	await ui.leave("ERR_FAILED");
 });
 
 /** Holds back the page's requests for these addresses, and returns the function that lets them through. */
@@ -309,6 +323,19 @@ it("shows each instance's weight, and which files use it", async () => {
 	await page.getByText("Used by /etc/haproxy.cfg on edge.").waitFor();
 	await page.getByText("Left out of /etc/haproxy.cfg on edge: it lacks the tag blue.").waitFor();
 	await savePicture(page, "weights and files");
+	await ui.leave();
+});
+
+it("shows a file as unknown while its tool cannot report", async () => {
+	await register("news", "news-1");
+	const Uses = [{ Kind: "service", Name: "news" }] as const;
+	const texts = { Name: "news.ctmpl", Destination: "/etc/news.conf", ChangedAt: "", Cause: "", Error: "", Diff: "" };
+	await announce({ Files: [{ ...texts, State: "stale", IsUnknown: true, WaitsFor: [], Uses, LeftOut: [] }] });
+
+	const page = await ui.open("dc1/tools");
+	await page.getByRole("listitem").filter({ hasText: "/etc/news.conf" }).getByText("Unknown").waitFor();
+	await ui.open("dc1/services/news/instances/n1/news-1");
+	await page.getByText(/^Perhaps used by .etc.news.conf on edge: the state of the file is unknown/).waitFor();
 	await ui.leave();
 });
 

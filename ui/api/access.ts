@@ -41,7 +41,7 @@ export interface Editable {
  * is undefined.
  */
 export async function readEditable(kind: Kind, id: string | undefined, signal: AbortSignal): Promise<Page<Editable>> {
-	// A new object has no path yet, so watch the list of policies instead.
+	// A new object has no path yet. Its page polls, to offer new policies and roles.
 	const path = id === undefined ? listPaths.policy : `v1/acl/${kind}/${encodeURIComponent(id)}`;
 	const [{ value, index }, policies, roles] = await Promise.all([
 		fetchJson<AclObject>(path, signal),
@@ -49,8 +49,8 @@ export async function readEditable(kind: Kind, id: string | undefined, signal: A
 		kind === "token" ? fetchJson<readonly AclLink[]>(listPaths.role, signal).then((response) => response.value) : [],
 	]);
 
-	const object = id === undefined ? undefined : withoutSecret(value);
-	return { value: { object, policies, roles }, watched: { path, index }, isPartial: false };
+	if (id === undefined) return { value: { object: undefined, policies, roles }, isPartial: false };
+	return { value: { object: withoutSecret(value), policies, roles }, watched: { path, index }, isPartial: false };
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { HealthCheck, NodeSummary, ServiceEntry } from "../../protocol/api/index.ts";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
+import { isDotSegment } from "./key-names.ts";
 import { describeError, fetchJson, sendWrite } from "./request.ts";
 
 // Actions on the nodes and instances of the datacenter. The agent that serves the UI forwards each action to the target
@@ -25,10 +26,15 @@ export function agentStatus(checks: readonly Check[]): "alive" | "failed" | "non
 	return health.Status === "critical" ? "failed" : "alive";
 }
 
+/** Returns the path of a service's instances without the output of their checks. */
+export function instancesPath(service: string): string {
+	const name = encodeURIComponent(service);
+	return `v1/health/service/${isDotSegment(name) ? `?service=${name}&` : `${name}?`}brief`;
+}
+
 /** Reads the instances of a service without the output of their checks. */
 export async function readInstances(service: string): Promise<readonly Instance[]> {
-	const path = `v1/health/service/${encodeURIComponent(service)}?brief`;
-	return (await fetchJson<readonly Instance[]>(path, AbortSignal.timeout(10_000))).value;
+	return (await fetchJson<readonly Instance[]>(instancesPath(service), AbortSignal.timeout(10_000))).value;
 }
 
 /** Reads the names of the services on a node. */

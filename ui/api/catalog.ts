@@ -1,5 +1,6 @@
 import type { ReadonlySignal } from "@preact/signals";
 import type { BriefNodeSummary, HealthCheck, NodeSummary, ServiceEntry } from "../../protocol/api/index.ts";
+import { instancesPath } from "./agents.ts";
 import { readEvents } from "./event-stream.ts";
 import { type Live, useFollowed, useRead } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
@@ -22,7 +23,7 @@ export function useNodes(): ReadonlySignal<Live<readonly BriefNodeSummary[]>> {
 }
 
 export function useInstances(service: string): ReadonlySignal<Live<readonly BriefEntry[]>> {
-	return useLiveList<BriefEntry>(`v1/health/service/${encodeURIComponent(service)}?brief`, instanceKey);
+	return useLiveList<BriefEntry>(instancesPath(service), instanceKey);
 }
 
 /** Returns the key that the agent uses for an instance in `?stream&delta`. */

@@ -1,8 +1,9 @@
+import { useRef } from "preact/hooks";
 import type { KvPair, TimelineEntry } from "../../protocol/api/index.ts";
 import { type Incident, incidentPrefix, parseIncident } from "../../protocol/routes/incidents.ts";
 import { type EjectionPeriod, findEjectionPeriods } from "../ejections.ts";
 import { decodeBase64 } from "./keys.ts";
-import { interruption, useRead } from "./live.ts";
+import { staleness, useRead } from "./live.ts";
 import { fetchJson, type JsonResponse, StatusError } from "./request.ts";
 import { balancers, ejections } from "./situation.ts";
 import { readTimeline } from "./timeline.ts";
@@ -28,11 +29,15 @@ export function useEjectionPeriods(minutes: number): Ejections | undefined {
 		const mayBeOpen = ejections.peek().length > 0 || leavesKey(value.Entries);
 		return findEjectionPeriods(value.Entries, mayBeOpen ? await readOpenIncidents(signal) : new Map());
 	};
-	// After a failure, the legend says that the bars show only checks.
-	return useRead(
-		(signal) => read(signal).catch(() => "unknown" as const),
-		[lastChange, isPolled, minutes, interruption.value === undefined],
+	// While all data is old, the last result stays, or past ejections would turn healthy. After any other failure, the
+	// legend says that the bars show only checks.
+	const isStale = staleness.value !== undefined;
+	const last = useRef<Ejections>(undefined);
+	last.current = useRead(
+		async (signal) => (isStale ? (last.current ?? "unknown") : read(signal).catch(() => "unknown" as const)),
+		[lastChange, isPolled, minutes, isStale],
 	);
+	return last.current;
 }
 
 /** Reads the ID of the last change to any incident. It is undefined without balancers, or without permission. */

@@ -3,7 +3,12 @@
  * that has a leading slash, a double slash, or a `.` or `..` segment.
  */
 export function isUnsafeInPath(key: string): boolean {
-	return /^\/|\/\//.test(key) || key.split("/").some((part) => part === "." || part === "..");
+	return /^\/|\/\//.test(key) || key.split("/").some(isDotSegment);
+}
+
+/** Returns whether a browser would drop this segment from a path, even if it is percent-encoded. */
+export function isDotSegment(part: string): boolean {
+	return part === "." || part === "..";
 }
 
 /** Returns the folder that contains a key or a folder: `app/` for both `app/port` and `app/db/`. */

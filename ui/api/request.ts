@@ -2,6 +2,7 @@ import { signal as createSignal } from "@preact/signals";
 import { uncheckedTokenText } from "../../protocol/api/matched-texts.ts";
 import { currentPage } from "../router.ts";
 import { root, settings } from "../settings.ts";
+import { isDotSegment } from "./key-names.ts";
 import { hasLoginEnded, token } from "./token.ts";
 
 /** A response with an error status. The message is the response body. */
@@ -104,6 +105,10 @@ export async function request(
 ): Promise<Response> {
 	// An action with several steps must not continue after a logout.
 	if (hasLoginEnded.peek()) throw new Error("The login has ended.");
+
+	// The request would reach another endpoint.
+	if (path.replace(/\?.*/s, "").split("/").some(isDotSegment))
+		throw new StatusError(400, "A browser cannot send the names “.” and “..”, so this needs the command line", 0);
 
 	const url = new URL(path, root);
 	const { datacenter = currentPage.peek().datacenter, ...init } = options;

@@ -1,5 +1,5 @@
-import type { ComponentChildren } from "preact";
-import { useEffect, useId, useRef } from "preact/hooks";
+import { type ComponentChildren, createContext } from "preact";
+import { useContext, useEffect, useId, useRef } from "preact/hooks";
 import { currentAsOf, type Failure, type Live, staleness } from "../api/live.ts";
 import { openLogin } from "../api/login.ts";
 import { headline } from "../api/situation.ts";
@@ -87,6 +87,13 @@ export function Section({ title, actions, children }: SectionProps) {
 	);
 }
 
+const IsPartial = createContext(false);
+
+/** Says that a list inside `Loaded` has no entries, unless they may only be hidden from the token. */
+export function Empty({ children }: { readonly children: ComponentChildren }) {
+	return useContext(IsPartial) ? null : <p class="empty">{children}</p>;
+}
+
 interface LoadedProps<T> {
 	readonly live: Live<T>;
 	readonly children: (value: T) => ComponentChildren;
@@ -120,7 +127,7 @@ export function Loaded<T>({ live, children }: LoadedProps<T>) {
 			) : (
 				isPartial && <p class="notice">Some entries are hidden from this token.</p>
 			)}
-			{value !== undefined && children(value)}
+			<IsPartial.Provider value={isPartial}>{value !== undefined && children(value)}</IsPartial.Provider>
 			{value === undefined && failure === undefined && <Skeleton />}
 		</>
 	);

@@ -10,7 +10,7 @@ import type { Field } from "../components/fields.ts";
 import { matchesFilter, NoMatches } from "../components/filter.tsx";
 import { Form } from "../components/form.tsx";
 import { notify } from "../components/notices.tsx";
-import { Loaded, Title } from "../components/page.tsx";
+import { Empty, Loaded, Title } from "../components/page.tsx";
 import { Name, Table } from "../components/table.tsx";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
@@ -53,12 +53,12 @@ export function EventsPage() {
 					events.length > 0 ? (
 						<EventTable events={events} />
 					) : (
-						<p class="empty">
+						<Empty>
 							<span>
 								This agent has received no events. An event is a short message to all agents. Run{" "}
 								<code>disco watch -type=event</code> to handle events.
 							</span>
-						</p>
+						</Empty>
 					)
 				}
 			</Loaded>

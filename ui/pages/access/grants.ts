@@ -64,7 +64,7 @@ export function buildFields(kind: Kind, { object, policies, roles }: Editable): 
 	// The expiry and the scope of a token can be set only when it is created.
 	return [
 		...tokenFields,
-		{ name: "ttl", label: "Expires after", hint: "For example 24h. Default: never." },
+		{ name: "ttl", label: "Expires after", hint: "From 1m to 24h. Default: never." },
 		{ name: "local", label: "Only valid in this datacenter", kind: "check" },
 	];
 }
@@ -96,9 +96,14 @@ export function buildAclObject(kind: Kind, values: Values, object: AclObject | u
 		...common,
 		...grantFields,
 		Roles: parseLinks(values["roles"]),
-		...(ttl.trim() === "" ? {} : { ExpirationTTL: ttl.trim() }),
+		...(ttl.trim() === "" ? {} : { ExpirationTTL: withoutDays(ttl.trim()) }),
 		...(object === undefined ? { Local: Boolean(values["local"]) } : {}),
 	};
+}
+
+/** The API's durations have no unit for days. */
+function withoutDays(duration: string): string {
+	return duration.replace(/^([\d.]+)d/, (_, days: string) => `${Number(days) * 24}h`);
 }
 
 type Links = AclObject["Policies"];

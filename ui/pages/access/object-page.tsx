@@ -103,7 +103,7 @@ function DefinitionCard({ kind, id, list, editable, denial }: DefinitionProps) {
 	const openedVersion = useSignal(drafts.get(url)?.version ?? editable);
 	const { object } = openedVersion.value;
 	const isOutdated = object !== undefined && object.ModifyIndex !== editable.object?.ModifyIndex;
-	const fields = buildFields(kind, openedVersion.value);
+	const fields = buildFields(kind, id === undefined ? editable : openedVersion.value);
 	const keepDraft = (values: Values) => {
 		if (fields.every(({ name, initial = "" }) => values[name] === initial)) drafts.delete(url);
 		else drafts.set(url, { version: openedVersion.value, values });

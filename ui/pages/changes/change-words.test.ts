@@ -25,4 +25,5 @@ test("a removal from a failed node is a loss only if nobody has asked for it", (
 	const Checks = { serfHealth: "critical" };
 	expect(describeChange([entry({ Checks })])).toBe("Lost with n1");
 	expect(describeChange([entry({ Checks, Author: "Ann" })])).toBe("Deregistered");
+	expect(describeChange([entry({ Checks, IsDeregistered: true })])).toBe("Deregistered");
 });

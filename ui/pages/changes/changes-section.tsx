@@ -4,7 +4,7 @@ import { useLive } from "../../api/live.ts";
 import { describeError } from "../../api/request.ts";
 import { chooseRange, chosenRange, readTimeline, type TimelineQuery } from "../../api/timeline.ts";
 import { ActiveFilters, Choice, SearchField } from "../../components/choices.tsx";
-import { Loaded, Title } from "../../components/page.tsx";
+import { Empty, Loaded, Title } from "../../components/page.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { TimeChoice } from "../../components/timeline-bars.tsx";
 import { getParameter, setParameter } from "../../router.ts";
@@ -148,7 +148,7 @@ function NoChanges() {
 	};
 
 	return (
-		<p class="empty">
+		<Empty>
 			Nothing {names.length === 0 ? "changed" : "that matches the filter changed"} in the last{" "}
 			{minutes === 60 ? "hour" : label}.{" "}
 			{names.length > 0 && (
@@ -161,6 +161,6 @@ function NoChanges() {
 					Show the last 24 hours
 				</button>
 			)}
-		</p>
+		</Empty>
 	);
 }

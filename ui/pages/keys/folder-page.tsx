@@ -9,7 +9,7 @@ import { describeError } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Menu } from "../../components/menu.tsx";
 import { notify } from "../../components/notices.tsx";
-import { Loaded } from "../../components/page.tsx";
+import { Empty, Loaded } from "../../components/page.tsx";
 import { pluralize } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import { KeyTable } from "./key-table.tsx";
@@ -39,9 +39,9 @@ export function FolderPage({ name, isNew }: FolderPageProps) {
 			<Loaded live={live}>
 				{(page) =>
 					page.Entries.length === 0 ? (
-						<p class="empty">
+						<Empty>
 							This folder is empty. Choose “New key” to create a key, or “Import” in the menu to load a file.
-						</p>
+						</Empty>
 					) : (
 						<Entries folder={name} page={page} />
 					)

@@ -4,7 +4,7 @@ import type { KvPageEntry } from "../../../protocol/api/index.ts";
 import { isFolder } from "../../api/key-names.ts";
 import { readKey } from "../../api/keys.ts";
 import { useRead } from "../../api/live.ts";
-import { denialFor } from "../../api/permissions.ts";
+import { denialOfDeletion } from "../../api/permissions.ts";
 import { describeError } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
@@ -124,7 +124,7 @@ function SelectionActions({ names }: { readonly names: readonly string[] }) {
 	// The agent checks all names for the preview of the deletion.
 	const denial = names
 		.slice(0, checkedNamesMax)
-		.map((name) => denialFor({ Resource: "key", Access: "write", Segment: name }).value)
+		.map(denialOfDeletion)
 		.find((reason) => reason !== undefined);
 	return (
 		<>

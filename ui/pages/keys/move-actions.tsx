@@ -1,4 +1,4 @@
-import { denialBeforeName } from "../../api/permissions.ts";
+import { denialBeforeName, denialOfDeletion } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { withActions } from "./actions.ts";
 
@@ -23,7 +23,11 @@ export function MoveActions({ name, denial }: MoveActionsProps) {
 			<Button denial={denial} onClick={withActions(({ promptForCopy }) => promptForCopy(name, true))}>
 				Move to…
 			</Button>
-			<Button isDanger denial={denial} onClick={withActions(({ confirmDelete }) => confirmDelete([name]))}>
+			<Button
+				isDanger
+				denial={denialOfDeletion(name)}
+				onClick={withActions(({ confirmDelete }) => confirmDelete([name]))}
+			>
 				Delete…
 			</Button>
 		</>

@@ -8,7 +8,7 @@ import { afterStatus, ejectionOf, instanceState, lostServers } from "../../api/s
 import { type Check, checkName, Outputs, worstFirst } from "../../components/checks.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { NodeActions } from "../../components/node-actions.tsx";
-import { Loaded, Section, Title } from "../../components/page.tsx";
+import { Empty, Loaded, Section, Title } from "../../components/page.tsx";
 import { Badge } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { JsonButton } from "../../components/text-dialog.tsx";
@@ -163,7 +163,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 			return { ...service, checks, state: instanceState(name, service.ID, checks) };
 		})
 		.sort((a, b) => severity[a.state] - severity[b.state]);
-	if (rows.length === 0) return <p class="empty">No services run on this node.</p>;
+	if (rows.length === 0) return <Empty>No services run on this node.</Empty>;
 
 	return (
 		<Table

@@ -59,7 +59,6 @@ function Total({ label, rows, note, paused }: TotalProps) {
 		.map(([state, word]) => ({ state, word, number: countInState(rows, state) }))
 		.filter(({ number }) => number > 0);
 	const healthy = problems.reduce((rest, { number }) => rest - number, rows.length);
-	const stale = staleness.value;
 
 	return (
 		<a href={linkTo(label.toLowerCase())}>
@@ -73,8 +72,8 @@ function Total({ label, rows, note, paused }: TotalProps) {
 				)}
 			</span>
 			<span class="parts">
-				{stale !== undefined && <span>As of {formatTime(stale.answeredAt)}</span>}
-				{stale === undefined && problems.length === 0 && (rows.length > 0 ? note : "None found")}
+				<AsOf />
+				{staleness.value === undefined && problems.length === 0 && (rows.length > 0 ? note : "None found")}
 				{problems.map(({ state, word, number }) => (
 					<span key={state}>
 						<StateIcon state={state} isSilent />
@@ -84,6 +83,11 @@ function Total({ label, rows, note, paused }: TotalProps) {
 			</span>
 		</a>
 	);
+}
+
+/** Dates a tile whose figures are old. */
+function AsOf() {
+	return staleness.value === undefined ? null : <span>As of {formatTime(staleness.value.answeredAt)}</span>;
 }
 
 /**
@@ -111,6 +115,7 @@ function Traffic() {
 				<path d={`M${points}`} />
 			</svg>
 			<span class="parts">
+				<AsOf />
 				<span>
 					{traffic.ErrorsPerSecond > 0 && <StateIcon state="warning" isSilent />}
 					{formatErrorRate(traffic)} fail

@@ -4,7 +4,7 @@ import { readQueries } from "../../api/queries.ts";
 import { isAnonymous } from "../../api/token.ts";
 import { SearchField } from "../../components/choices.tsx";
 import { matchesFilter, NoMatches } from "../../components/filter.tsx";
-import { Loaded, Title } from "../../components/page.tsx";
+import { Empty, Loaded, Title } from "../../components/page.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { currentPage, linkTo } from "../../router.ts";
 import { QueryPage } from "./query-page.tsx";
@@ -48,10 +48,10 @@ export function QueriesSection() {
 					if (live.isPartial || isAnonymous()) return undefined;
 
 					return (
-						<p class="empty">
+						<Empty>
 							No queries exist yet. A query can find the nearest instances, filter them by tag, or fail over to another
 							datacenter.
-						</p>
+						</Empty>
 					);
 				}}
 			</Loaded>

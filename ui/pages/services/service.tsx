@@ -4,7 +4,7 @@ import { afterStatus, faults, instanceState, lostServers, routes, sumTraffic } f
 import { CopyButton, copy } from "../../components/copy.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";
-import { Loaded, Section, Title } from "../../components/page.tsx";
+import { Empty, Loaded, Section, Title } from "../../components/page.tsx";
 import { ServiceActions } from "../../components/service-actions.tsx";
 import { Badge } from "../../components/state.tsx";
 import { formatTime } from "../../components/time.tsx";
@@ -71,13 +71,13 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 			<Loaded live={live}>
 				{() =>
 					isEmpty ? (
-						<p class="empty">
+						<Empty>
 							{removedAt.current
 								? `The last instance left at ${formatTime(removedAt.current)}.`
 								: "This service has no instances."}{" "}
 							Instances will appear here once registered.{" "}
 							<a href={`${linkTo("changes")}?service=${encodeURIComponent(name)}`}>See what changed</a>
-						</p>
+						</Empty>
 					) : (
 						<>
 							<ServiceFacts name={name} instances={instances} />

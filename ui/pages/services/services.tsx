@@ -6,7 +6,7 @@ import { Command, CopyJson } from "../../components/copy.tsx";
 import { renderTags } from "../../components/facts.tsx";
 import { applyFilter, currentFilter, FilterBar } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
-import { Loaded, Title } from "../../components/page.tsx";
+import { Empty, Loaded, Title } from "../../components/page.tsx";
 import { SelectedServicesActions } from "../../components/service-actions.tsx";
 import { Reason, StateText } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
@@ -62,11 +62,11 @@ export function ServicesPage() {
 					// Do not claim that no services exist if ACLs may be hiding them.
 					rows.length > 0 ? (
 						<Services rows={rows} hasRoutes={addresses.size > 0} />
-					) : live.isPartial || isAnonymous() ? undefined : (
-						<p class="empty">
+					) : isAnonymous() ? undefined : (
+						<Empty>
 							No services are registered. This command registers one:
 							<Command text="disco services register -name=web -port=8080" />
-						</p>
+						</Empty>
 					)
 				}
 			</Loaded>

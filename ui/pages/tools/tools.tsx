@@ -3,7 +3,7 @@ import type { Tool, ToolFile } from "../../../protocol/api/index.ts";
 import { fetchJson } from "../../api/request.ts";
 import { usePolled } from "../../api/tools.ts";
 import { Command } from "../../components/copy.tsx";
-import { Loaded, Title } from "../../components/page.tsx";
+import { Empty, Loaded, Title } from "../../components/page.tsx";
 import { Badge, StateText } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { showText } from "../../components/text-dialog.tsx";
@@ -33,11 +33,11 @@ export function ToolsPage() {
 				{(tools) =>
 					tools.length > 0 ? (
 						<Tools tools={tools} />
-					) : live.isPartial ? undefined : (
-						<p class="empty">
+					) : (
+						<Empty>
 							No tools are running. disco-template, disco-registrator and disco-env appear here when they use an agent
 							in this datacenter: <Command text={exampleCommand} />
-						</p>
+						</Empty>
 					)
 				}
 			</Loaded>

@@ -74,12 +74,17 @@ export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 		close();
 	};
 
+	// The user can have closed the dialog during a slow write, and typed more. That text then builds on the saved one.
+	const saved = (savedText: string) => {
+		const { base, text } = draft.peek();
+		if (text === savedText) finish();
+		else if (base !== null) updateDraft({ base: { ...base, bytes: new TextEncoder().encode(savedText) } });
+	};
+
 	const save = () => {
-		confirmSave({ name, latest: () => draft.peek(), language: language.peek(), saved: finish }).catch(
-			(error: unknown) => {
-				notify(`Nothing was saved: ${describeError(error)}`);
-			},
-		);
+		confirmSave({ name, latest: () => draft.peek(), language: language.peek(), saved }).catch((error: unknown) => {
+			notify(`Nothing was saved: ${describeError(error)}`);
+		});
 	};
 
 	useEffect(() => {
@@ -268,7 +273,7 @@ interface SaveOptions {
 	readonly latest: () => Draft;
 	readonly language: Language;
 	/** Called after the text has been written. */
-	readonly saved: () => void;
+	readonly saved: (text: string) => void;
 }
 
 /** Shows the changed lines and any syntax errors, and writes the text once the user confirms. */
@@ -287,8 +292,7 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 		const mark = isSecret === undefined ? {} : { isSecret };
 		const value = { key: name, bytes: new TextEncoder().encode(text), flags, index: base?.index ?? 0, ...mark };
 		if (await saveKey(value, note)) {
-			// The user can have closed the dialog during a slow write, and typed more.
-			if (latest().text === text) saved();
+			saved(text);
 			await reportWrite(`${name} was saved.`, value);
 		} else {
 			notify("Nothing was saved, because someone else changed the key first. Their change appears above the editor.");
