@@ -85,7 +85,8 @@ export function readFiles(tools: readonly Tool[], entry: Entry): readonly FileRe
 	return tools.flatMap((tool) => {
 		// The state of a file is judged separately, so ask what it would do if it were up to date.
 		const findUse = (file: ToolFile, instance: Entry) => {
-			const Files = [{ ...file, State: "rendered", IsUnknown: false, LeftOut: file.LeftOut ?? [] } as const];
+			const upToDate = { State: "rendered", IsUnknown: false, IsHeldBack: false } as const;
+			const Files = [{ ...file, ...upToDate, LeftOut: file.LeftOut ?? [] }];
 			return findFileUses([{ ...tool, Files }], instance)[0];
 		};
 		const files = tool.Files.filter((file) => findUse(file, entry) !== undefined);

@@ -32,7 +32,7 @@ export function findFileUses(tools: readonly Tool[], entry: Instance): readonly 
 }
 
 function judge(
-	{ State, IsUnknown, LeftOut }: ToolFile,
+	{ State, IsUnknown, IsHeldBack, LeftOut }: ToolFile,
 	node: string,
 	uses: readonly Use[],
 	entry: Instance,
@@ -40,6 +40,7 @@ function judge(
 	if (IsUnknown)
 		return { State: "unknown", Reason: "the state of the file is unknown, because its tool cannot report" };
 	if (State !== "rendered") return { State: "unknown", Reason: "the file is not up to date" };
+	if (IsHeldBack) return { State: "unknown", Reason: "a change to the file is waiting because of -wait" };
 	if (LeftOut === undefined) return { State: "unknown", Reason: "its tool does not report its instances" };
 
 	const reported = LeftOut.filter(({ Node, ID }) => Node === entry.Node.Node && ID === entry.Service.ID);

@@ -72,6 +72,8 @@ export interface ToolFile {
 	readonly State: "rendered" | "waiting" | "failed" | "stale";
 	/** Set together with `stale` if the tool's reports no longer arrive, so that the real state is unknown. */
 	readonly IsUnknown?: boolean;
+	/** Set while `-wait` delays a change. The state stays `rendered`, because that is no problem. */
+	readonly IsHeldBack?: boolean;
 	/** Set if the file's proxy is down, or is seen to serve something else. */
 	readonly HasProxyProblem?: boolean;
 	/** The data that is still missing, each with the reason. */

@@ -149,6 +149,21 @@ test.each(["SIGHUP", "-watch-templates"])(
 	120_000,
 );
 
+test("a change that -wait delays is announced while it waits, and the tool stays ready", async () => {
+	await agent.client.kv.put("delayed", "old");
+	const tool = render("delayed", '{{ key "delayed" }}', "-wait", "1h:2h");
+	const read = async () => {
+		const { Ready, Files = [] } = (await announced(tool)) ?? {};
+		return [Ready, Files[0]?.State, Files[0]?.IsHeldBack];
+	};
+	await expect.poll(read).toEqual([true, "rendered", undefined]);
+
+	await agent.client.kv.put("delayed", "new");
+	await expect.poll(read).toEqual([true, "rendered", true]);
+	await agent.client.kv.put("delayed", "old");
+	await expect.poll(read).toEqual([true, "rendered", undefined]);
+});
+
 test("a template that fails before it reads any data is announced", async () => {
 	await pollTool(render("early", "{{ }", "-watch-templates")).toMatchObject({ Ready: false });
 }, 60_000);

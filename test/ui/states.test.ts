@@ -326,16 +326,19 @@ it("shows each instance's weight, and which files use it", async () => {
 	await ui.leave();
 });
 
-it("shows a file as unknown while its tool cannot report", async () => {
+it.each([
+	["Unknown", { State: "stale", IsUnknown: true }, "the state of the file is unknown"],
+	["Waiting", { State: "rendered", IsHeldBack: true }, "a change to the file is waiting"],
+] as const)("does not say which instances a file uses that is %s", async (label, state, reason) => {
 	await register("news", "news-1");
 	const Uses = [{ Kind: "service", Name: "news" }] as const;
 	const texts = { Name: "news.ctmpl", Destination: "/etc/news.conf", ChangedAt: "", Cause: "", Error: "", Diff: "" };
-	await announce({ Files: [{ ...texts, State: "stale", IsUnknown: true, WaitsFor: [], Uses, LeftOut: [] }] });
+	await announce({ Files: [{ ...texts, ...state, WaitsFor: [], Uses, LeftOut: [] }] });
 
 	const page = await ui.open("dc1/tools");
-	await page.getByRole("listitem").filter({ hasText: "/etc/news.conf" }).getByText("Unknown").waitFor();
+	await page.getByRole("listitem").filter({ hasText: "/etc/news.conf" }).getByText(label).waitFor();
 	await ui.open("dc1/services/news/instances/n1/news-1");
-	await page.getByText(/^Perhaps used by .etc.news.conf on edge: the state of the file is unknown/).waitFor();
+	await page.getByText(`Perhaps used by /etc/news.conf on edge: ${reason}`).waitFor();
 	await ui.leave();
 });
 

@@ -133,9 +133,11 @@ function ToolDetails({ tool }: { readonly tool: Tool }) {
 
 function FileRow({ file }: { readonly file: ToolFile }) {
 	const { Name: name, Destination: destination, ChangedAt: changedAt, Cause: cause, Diff: diff } = file;
-	const [state, text] = file.IsUnknown ? unknownState : fileStates[file.State];
+	const isHeldBack = file.State === "rendered" && file.IsHeldBack;
+	const [state, text] = file.IsUnknown ? unknownState : fileStates[isHeldBack ? "waiting" : file.State];
 	const sentences = [
 		file.Error,
+		isHeldBack && "-wait delays a change",
 		...file.WaitsFor.map((missing) => `Waiting for ${missing}`),
 		changedAt && `Changed at ${formatTime(changedAt)}${cause && ` because of ${cause}`}`,
 		destination && `Rendered from ${name}`,
