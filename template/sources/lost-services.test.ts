@@ -10,7 +10,7 @@ function watch() {
 		reads++;
 		return { value: [], ...(denied.includes(name) && { filteredByAcls: true }) };
 	};
-	const { client, problem } = watchLostServices({ catalog: { services, service } } as unknown as Client);
+	const { client, problem } = watchLostServices({ catalog: { services }, health: { service } } as unknown as Client);
 
 	return async (nowVisible: string[], nowDenied: string[]) => {
 		[visible, denied, reads] = [nowVisible, nowDenied, 0];

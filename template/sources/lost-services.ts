@@ -1,4 +1,4 @@
-import type { Client } from "../../client/index.ts";
+import { type Client, HttpStatusError } from "../../client/index.ts";
 import { listWithMore } from "../../lib/text/lists.ts";
 
 /** The number of services that are read at once. */
@@ -16,14 +16,17 @@ export function watchLostServices(client: Client): { readonly client: Client; pr
 
 	const services: Client["catalog"]["services"] = async (options = {}) => {
 		const result = await client.catalog.services(options);
-		const { datacenter, signal } = options;
-		const isHidden = async (name: string) => {
-			const instances = await client.catalog.service(name, {
-				...(datacenter && { datacenter }),
-				...(signal && { signal }),
-			});
-			return instances.filteredByAcls === true && instances.value.length === 0;
-		};
+		const { datacenter, signal, consistency } = options;
+		const scope = { ...(datacenter && { datacenter }), ...(signal && { signal }), ...(consistency && { consistency }) };
+		const isHidden = (name: string) =>
+			client.health.service(name, scope).then(
+				({ filteredByAcls, value }) => filteredByAcls === true && value.length === 0,
+				(error: unknown) => {
+					// A proxy that refuses this read for good must not keep the list from the templates.
+					if (!(error instanceof HttpStatusError) || error.retryable) throw error;
+					return false;
+				},
+			);
 
 		const candidates = result.filteredByAcls ? (known.get(datacenter) ?? []) : [];
 		const unread = candidates.filter((name) => !Object.hasOwn(result.value, name));
