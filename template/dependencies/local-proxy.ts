@@ -71,21 +71,29 @@ export function listProxies(kind: ProxyKind): readonly ProxyProcess[] {
 
 	return pids.map((pid) => {
 		const directory = readFromProc(() => readlinkSync(`/proc/${pid}/cwd`));
-		const paths = listConfigPaths(kind, read(pid, "cmdline"), directory);
+		const commandLine = read(pid, "cmdline");
+		const paths = listConfigPaths(kind, commandLine, directory);
+		const words = commandLine.split("\0");
+		const namedCount = words.includes("--") ? Number.POSITIVE_INFINITY : words.filter((word) => word === "-f").length;
+		let files: ConfigFiles | undefined;
 		return {
 			isLocal: findNetworkNumber(pid) === ownNetwork,
 			paths,
-			listFiles: () => listConfigFiles(kind, paths),
+			listFiles: () => (files ??= listConfigFiles(kind, paths, namedCount)),
 			hasMounted: (file) => isMountedElsewhere(file, mountsOf("self"), mountsOf(Number(pid))),
 		};
 	});
 }
 
-/** A path that does not exist is left out, because `listConfigPaths` returns each place where the file may be. */
-export function listConfigFiles(kind: ProxyKind, paths: readonly string[]): ConfigFiles {
-	const existing = paths.filter((path) => existsSync(path));
+/**
+ * A path that does not exist is left out, because `listConfigPaths` returns each place where a file may be. The list is
+ * incomplete if fewer than `namedCount` remain.
+ */
+export function listConfigFiles(kind: ProxyKind, paths: readonly string[], namedCount = 0): ConfigFiles {
+	const existing = [...new Set(paths)].filter((path) => existsSync(path));
 	const lists = existing.map(kind === "nginx" ? listNginxFiles : listHaproxyFiles);
-	const isComplete = lists.every((list) => list.isComplete) && (paths.length === 0 || existing.length > 0);
+	const isComplete =
+		lists.every((list) => list.isComplete) && existing.length >= Math.max(namedCount, Math.min(paths.length, 1));
 	return { paths: lists.flatMap((list) => list.paths), isComplete };
 }
 

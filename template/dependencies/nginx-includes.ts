@@ -35,7 +35,7 @@ export function readConfigText(path: string): string | undefined {
 /** A pattern that cannot be expanded is returned as it is. */
 export function expand(pattern: string): readonly string[] {
 	const [start = "", end, ...more] = basename(pattern).split("*");
-	if (end === undefined || more.length > 0) return [pattern];
+	if (end === undefined || more.length > 0 || /[?[\\]/.test(pattern)) return [pattern];
 
 	const names = ifReadable(() => readdirSync(dirname(pattern)));
 	const matches = (name: string) => !name.startsWith(".") && name.startsWith(start) && name.endsWith(end);

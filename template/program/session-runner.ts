@@ -27,10 +27,11 @@ export function createRunnerAndWatches(
 	const { config, log, haproxy, balancer } = deps;
 
 	const health = createWatchHealth(nodeClock.nowMs);
-	const destinations = units.flatMap(({ members }) => members.map((each) => each.config.destination));
-	const nginx = createNginxWatch(destinations);
-	// A balancer runs its proxy itself.
-	const unreadFiles = watchUnreadFiles(balancer === undefined ? destinations : [], nodeClock);
+	const listDestinations = ({ members }: Unit) => members.map((each) => each.config.destination);
+	const nginx = createNginxWatch(units.flatMap(listDestinations));
+	// A balancer runs its proxy itself. Without a command at the start, the age of a file's copy says nothing.
+	const judged = units.filter(({ actions }) => balancer === undefined && actions.commandAtStart);
+	const unreadFiles = watchUnreadFiles(judged.flatMap(listDestinations), nodeClock);
 	// The watches and the runner refer to each other, but the watches do not call the runner until it exists.
 	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
 

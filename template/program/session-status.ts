@@ -18,9 +18,7 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 	// A template that waits or has failed gives a more precise reason.
 	const isRendered = reports.every(({ state }) => state === "rendered");
 	const readerProblem = isRendered ? (session.nginx.problem() ?? destinationProblem()) : undefined;
-	const problem = isRendered
-		? (readerProblem ?? findDenial(session) ?? findRefusal(session) ?? session.unreadFiles.problem())
-		: undefined;
+	const problem = isRendered ? (readerProblem ?? findDenial(session) ?? findRefusal(session)) : undefined;
 
 	const status: Status = {
 		Ready: isRendered && readerProblem === undefined && haproxyProblem === undefined && routes?.Ready !== false,

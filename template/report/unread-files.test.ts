@@ -29,7 +29,7 @@ function generate(kind: ProxyKind, name: string, { includes = "", text = texts[k
 		return wanted === kind ? [proxy] : [];
 	});
 	watch.noteChange();
-	return { watch, main, file, paths, time, write };
+	return { watch, main, file, paths, proxy, time, write };
 }
 
 it.each([
@@ -39,7 +39,6 @@ it.each([
 ] as const)("reports that %s does not read %s, until it does", (kind, name, options) => {
 	const { watch, main, file, paths, time } = generate(kind, name, options);
 	expect(watch.problem()).toContain(`${kind} loads ${main}, and not ${file};`);
-	expect(watch.affects(file)).toBe(true);
 
 	paths.push(file);
 	time.nowMs += 5_000;
@@ -50,6 +49,7 @@ it.each([
 	["the main file", "haproxy", "proxy/main.cfg", {}],
 	["an included file", "nginx", "proxy/conf.d/api.conf", { includes: "include conf.d/*.conf;" }],
 	["a file that a pattern may include", "nginx", "proxy/a/api.conf", { includes: "include */*.conf;" }],
+	["a file that a class may include", "nginx", "proxy/conf.d/1.conf", { includes: "include conf.d/[0-9]*.conf;" }],
 	["a map", "haproxy", "proxy/hosts.map", { text: "shop.example.com api\n" }],
 	["a file in another directory", "nginx", "other/nginx.conf", {}],
 	["a file that a container has mounted", "nginx", "proxy/docker.conf", { isMounted: true }],
@@ -58,13 +58,16 @@ it.each([
 });
 
 it("does not report a file that a command has converted, also after a later change of its servers", () => {
-	const { watch, main, file, write } = generate("haproxy", "proxy/main.cfg.in");
+	const { watch, main, file, proxy, write } = generate("haproxy", "proxy/main.cfg.in");
 	write(main, "backend converted\n");
 	do write(file, "backend api\n  server a\n");
 	while (statSync(file).ctimeMs <= statSync(main).ctimeMs);
 
-	watch.noteChange();
-	expect(watch.problem()).toBeUndefined();
+	const afterReload = watchUnreadFiles([file], { monotonicMs: () => 0 }, () => [proxy]);
+	for (const each of [watch, afterReload]) {
+		each.noteChange();
+		expect(each.problem()).toBeUndefined();
+	}
 });
 
 it("lists no processes at rest, and once for a burst of changes", () => {

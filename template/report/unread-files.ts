@@ -12,12 +12,17 @@ const configPatterns: Readonly<Record<ProxyKind, RegExp>> = {
 	nginx: /^[ \t]*(?:server|upstream[ \t]+[\w.-]+)[ \t]*\{/m,
 };
 
+/**
+ * When each file was written, as seen after its first command. A change of servers can write it without a command, and
+ * a reload of this program runs none, so this outlasts a session.
+ */
+const firstWrites = new Map<string, number>();
+
 /** Notices a generated file that lies among the configuration of a running proxy, which does not read it. */
 export interface UnreadFiles {
 	/** Call it after the commands have run. */
 	noteChange(): void;
 	problem(): string | undefined;
-	affects(destination: string): boolean;
 }
 
 export function watchUnreadFiles(
@@ -26,8 +31,7 @@ export function watchUnreadFiles(
 	findProxies: (kind: ProxyKind) => readonly ProxyProcess[] = listProxies,
 ): UnreadFiles {
 	let problems = new Map<string, string>();
-	/** When each file was written, as seen after the first commands. A change of servers can write it without them. */
-	const firstWrites = new Map<string, number>();
+	const watched = new Set(destinations);
 	let hasChanged = false;
 	let searchedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -38,7 +42,7 @@ export function watchUnreadFiles(
 
 		problems = new Map();
 		for (const kind of ["haproxy", "nginx"] as const) {
-			const files = [...firstWrites].filter(([path]) => isConfig(kind, path));
+			const files = [...firstWrites].filter(([path]) => watched.has(path) && isConfig(kind, path));
 			const proxies = files.length === 0 ? [] : findProxies(kind);
 			const ownFiles = new Set(files.map(([path]) => findRealPath(path)));
 			for (const [file, writtenAtMs] of files) {
@@ -60,7 +64,6 @@ export function watchUnreadFiles(
 				if (!firstWrites.has(path) && existsSync(path)) firstWrites.set(path, changedAtMs(path));
 		},
 		problem: () => search().values().next().value,
-		affects: (destination) => problems.has(destination),
 	};
 }
 
@@ -77,11 +80,11 @@ function findNeighbour(
 	const main = local.flatMap(({ paths }) => paths).find((path) => file.startsWith(`${findRealPath(dirname(path))}/`));
 	if (main === undefined) return undefined;
 
-	const mayRead = (proxy: ProxyProcess) => {
-		const { paths, isComplete } = proxy.listFiles();
-		return !isComplete || paths.includes(file) || paths.some(isCopy);
-	};
-	return local.some(mayRead) || proxies.some((proxy) => proxy.hasMounted(file)) ? undefined : main;
+	const lists = local.map((proxy) => proxy.listFiles());
+	if (lists.some(({ paths, isComplete }) => !isComplete || paths.includes(file))) return undefined;
+	return lists.some(({ paths }) => paths.some(isCopy)) || proxies.some((proxy) => proxy.hasMounted(file))
+		? undefined
+		: main;
 }
 
 function isConfig(kind: ProxyKind, path: string): boolean {
