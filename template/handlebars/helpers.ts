@@ -85,12 +85,16 @@ export function scratchHelpers(scratch: () => Map<string, GoValue>): Record<stri
 }
 
 /** Returns the helper `{{log "text" level="warn"}}`, which writes to the program's log, never to standard output. */
-export function logHelper(log: Logger, template: string): Record<string, HelperDelegate> {
+export function logHelper(
+	log: Logger,
+	template: string,
+	redact: (text: string) => string,
+): Record<string, HelperDelegate> {
 	return {
 		log: (...args: unknown[]) => {
 			const { hash } = args.pop() as Options;
 			const level = parseLogLevel(String(hash["level"] ?? "info")) ?? "info";
-			log[level](`${template}: ${args.map(String).join(" ")}`);
+			log[level](`${template}: ${redact(args.map(String).join(" "))}`);
 		},
 	};
 }

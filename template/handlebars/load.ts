@@ -76,7 +76,7 @@ export async function loadHandlebarsTemplate(
 	const helpers = {
 		...functionHelpers(functions, onCall, recorder.afterCall, budget, strictness),
 		...scratchHelpers(recorder.context.scratch),
-		...logHelper(deps.log, name),
+		...logHelper(deps.log, name, recorder.redact),
 		...blockHelpers(budget),
 	};
 	engine.registerHelper(helpers);

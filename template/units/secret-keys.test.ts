@@ -3,12 +3,14 @@ import { silentLogger } from "../../lib/log/index.ts";
 import { Redactor } from "../../lib/secrets/redactor.ts";
 import { loadConfigText, type TemplateConfig } from "../config/index.ts";
 import { type Dependency, type Fetched, keyDependency } from "../dependencies/index.ts";
+import type { DerivedTexts } from "../render/derived-secrets.ts";
 import { excerptOf } from "../render/source-excerpt.ts";
 import type { Pacer } from "../runner/index.ts";
 import { loadTemplate } from "./load-template.ts";
 
 const values: Readonly<Record<string, string>> = {
 	"db/password": "hush-hush",
+	"db/url": "payments.service.hush",
 	"db/json": '{"password": "hush-json", "pin": 73914682}',
 };
 const pairs = Object.entries(values).map(([Key, value]) => ({ Key, Value: btoa(value), Flags: 0, Secret: true }));
@@ -23,26 +25,31 @@ async function render(engine: string, contents: string, isolatesPartials = false
 	const [config] = loadConfigText(JSON.stringify({ template: { contents, engine } }), "c.json").templates;
 	const logged: string[] = [];
 	const log = { ...silentLogger, warn: (line: string) => void logged.push(line) };
-	const redactor = new Redactor();
+	const [redactor, outputRedactor] = [new Redactor(), new Redactor()];
+	const hide = (id: string, { all, names }: DerivedTexts) => {
+		redactor.add(id, names);
+		outputRedactor.add(id, all);
+	};
 	const deps = {
 		environment: {},
 		nowMs: () => 0,
 		log,
 		compat: false,
 		isolatesPartials,
-		hide: redactor.add.bind(redactor),
+		hide,
 	};
 	const template = await loadTemplate(config as TemplateConfig, deps);
 
 	const received = new Map<string, Fetched>();
-	const lookup = ({ id, kind }: Dependency) => (kind.startsWith("kv.") ? received.get(id) : { value: [] });
+	const lookup = ({ id, kind }: Dependency) =>
+		kind.startsWith("kv.") ? received.get(id) : { value: kind === "catalog.services" ? [{ Name: "payments" }] : [] };
 	const execute = () => template.execute(lookup, { isSliceOver: () => false } as Pacer);
 	for (const dependency of (await execute()).used.filter(({ kind }) => kind.startsWith("kv.")))
 		received.set(dependency.id, await fetch(dependency));
 	for (const [id, { secrets }] of received) redactor.add(id, secrets?.texts);
 
 	const { result, used } = await execute();
-	return { result, logged, lastQuery: redactor.redact(used.at(-1)?.id ?? ""), redactor };
+	return { result, logged, lastQuery: redactor.redact(used.at(-1)?.id ?? ""), outputRedactor };
 }
 
 it.each([
@@ -51,6 +58,8 @@ it.each([
 	["go", '{{ key "db/password" | parseJSON }}'],
 	["go", '{{ key "db/password" | multiply 2 }}'],
 	["go", '{{ keyOrDefault "db/password" "" | sprig_fail }}'],
+	["go", '{{ key "db/password" | toUpper | sprig_fail }}'],
+	["handlebars", '{{log (toUpper (key "db/password")) level="warn"}}{{sprig_fail (toUpper (key "db/password"))}}'],
 	["go", '{{ range key "db/password" | toUpper }}{{ end }}'],
 	["go", 'hush-hush {{ key "db/password" | printf "%d" }}'],
 	["go", '{{ index (service (key "db/password" | toUpper)) 0 }}'],
@@ -102,12 +111,14 @@ it.each([
 	'{{ key "db/password" | toUpper }}{{ "PAYMENTS" | toLower | service }}',
 	'{{ $d := sprig_dict "a" (key "db/password") "b" (print "pay" "ments") }}{{ index $d "b" | service }}',
 	'{{ printf "payments:%s" (key "db/password") | split "-" }}{{ service "payments" }}',
+	'{{ key "db/url" | split "." }}{{ service "payments" }}',
+	'{{ key "db/url" | split "." }}{{ range services }}{{ service .Name }}{{ end }}',
 ])("the ordinary query of %j stays visible beside a secret", async (contents) => {
 	expect((await render("go", contents)).lastQuery).toBe("health.service(payments|passing)");
 });
 
 it("hides a changed secret in a line of the file that a check quotes, and keeps the rest of the line", async () => {
-	const { result, redactor } = await render("go", '{{ key "db/password" | toUpper | printf "pasword %s;" }}');
+	const { result, outputRedactor } = await render("go", '{{ key "db/password" | toUpper | printf "pasword %s;" }}');
 	expect(result).toEqual({ text: "pasword HUSH-HUSH;" });
-	expect(redactor.redact("line 1: pasword HUSH-HUSH;")).toBe("line 1: pasword [redacted];");
+	expect(outputRedactor.redact("line 1: pasword HUSH-HUSH;")).toBe("line 1: pasword [redacted];");
 });
