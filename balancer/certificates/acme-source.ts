@@ -22,6 +22,15 @@ export interface AcmeDependencies {
 	readonly runtime: CertificateDependencies;
 }
 
+/** The names that belong to a host. They are kept, because thousands of hosts are looked up at every poll. */
+interface RequestedHost {
+	readonly subject: string;
+	/** The subjects whose certificates may cover the host, best first. */
+	readonly candidates: readonly string[];
+	/** The KV key of the subject's record. */
+	readonly key: string;
+}
+
 const stagingCaHash = shortHash(acmeDirectories.staging);
 
 /**
@@ -35,13 +44,14 @@ export class AcmeSource implements CertificateSource {
 	readonly #deps: AcmeDependencies;
 	/** A hash of the CA's directory URL, which identifies the CA in KV keys and in a certificate's `authority` field. */
 	readonly #caHash: string;
+	readonly #limitsKey: string;
 	/**
 	 * The subjects from `-acme-wildcards`. They are ordered even without a route, so that the first host in such a domain
 	 * does not have to wait for its certificate.
 	 */
 	readonly #domainSubjects: ReadonlySet<string>;
 	/** The hosts that were passed to `acquire` and have not been released. */
-	readonly #requestedHosts = new Set<string>();
+	readonly #requestedHosts = new Map<string, RequestedHost>();
 	/** The subjects to order certificates for. */
 	readonly #subjects = new Set<string>();
 	/** The hosts that were given to services, each with the time at which it was last added. */
@@ -58,15 +68,14 @@ export class AcmeSource implements CertificateSource {
 	constructor(deps: AcmeDependencies) {
 		this.#deps = deps;
 		this.#caHash = shortHash(deps.settings?.directory ?? "");
+		this.#limitsKey = storeKeys.limits(this.#caHash);
 		this.#domainSubjects = new Set(deps.settings?.wildcards?.map(domainSubject));
 	}
 
 	acquire(host: string, nowMs: number): CertificateLookup {
 		const { store } = this.#deps;
-		// A host in a domain from `-acme-wildcards` shares that domain's certificate.
-		const subject = coveringDomainSubjects(host).find((each) => this.#domainSubjects.has(each)) ?? host;
-		const certificate = this.#bestCertificate(host, subject, nowMs);
-		this.#requestedHosts.add(host);
+		const { subject, candidates, key } = this.#requestedHosts.get(host) ?? this.#request(host);
+		const certificate = this.#bestCertificate(host, subject, candidates, nowMs);
 
 		if (this.#isCoveredByImport(subject, nowMs)) {
 			this.#subjects.delete(subject);
@@ -77,18 +86,29 @@ export class AcmeSource implements CertificateSource {
 		if (obstacle !== undefined) return { certificate, problem: obstacle };
 		this.#subjects.add(subject);
 
-		const key = storeKeys.host(subject, this.#caHash);
 		const record = parseHostRecord(store.get(key));
 		if (record.certificate !== undefined && this.#damaged.get(subject) === record.certificate.id) {
 			return { certificate, problem: `the stored certificate is missing or damaged; delete the key ${key}` };
 		}
 
-		const limits = parseOrderLimits(store.get(storeKeys.limits(this.#caHash)));
+		const limits = parseOrderLimits(store.get(this.#limitsKey));
 		const problem = this.#orderProblem?.({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
+		const isUnchecked = this.#domains.has(subject) && record.failedMs === undefined && record.certificate === undefined;
+		const progress = isUnchecked ? "its DNS is being checked" : orderingText;
 		return {
 			certificate,
-			problem: problem ?? (certificate === undefined ? orderingText : undefined),
+			problem: problem ?? (certificate === undefined ? progress : undefined),
 		};
+	}
+
+	#request(host: string): RequestedHost {
+		// A host in a domain from `-acme-wildcards` shares that domain's certificate.
+		const covering = coveringDomainSubjects(host);
+		const subject = covering.find((each) => this.#domainSubjects.has(each)) ?? host;
+
+		const requested = { subject, candidates: [subject, host, ...covering], key: storeKeys.host(subject, this.#caHash) };
+		this.#requestedHosts.set(host, requested);
+		return requested;
 	}
 
 	/** Sets the hosts that were given to services. Returns whether anything has changed. */
@@ -120,7 +140,7 @@ export class AcmeSource implements CertificateSource {
 
 		// If the imported certificates have changed, decide again which hosts need an order.
 		const haveImportsChanged = await imported.update(sharing.secret, runtime.clock.nowMs());
-		if (haveImportsChanged) for (const host of this.#requestedHosts) this.acquire(host, runtime.clock.nowMs());
+		if (haveImportsChanged) for (const host of this.#requestedHosts.keys()) this.acquire(host, runtime.clock.nowMs());
 		if (settings === undefined) return;
 
 		this.#updateDomainSubjects();
@@ -172,9 +192,11 @@ export class AcmeSource implements CertificateSource {
 	 * longest-lasting other one that covers the host (imported, or ordered with previous options), and finally one from
 	 * the staging CA, which browsers do not trust. An expired certificate is returned only if all of them have expired.
 	 */
-	#bestCertificate(host: string, subject: string, nowMs: number) {
+	#bestCertificate(host: string, subject: string, subjects: readonly string[], nowMs: number) {
 		const { copies, imported } = this.#deps;
-		const ordered = [subject, host, ...coveringDomainSubjects(host)].flatMap((each) => copies.get(each) ?? []);
+		if (!subjects.some((each) => copies.get(each) !== undefined)) return imported.find(host);
+
+		const ordered = subjects.flatMap((each) => copies.get(each) ?? []);
 		const trusted = ordered.filter(({ authority }) => authority !== stagingCaHash);
 		const byExpiry = [...trusted, imported.find(host) ?? []].flat().sort((a, b) => b.notAfterMs - a.notAfterMs);
 
@@ -211,7 +233,9 @@ export class AcmeSource implements CertificateSource {
 	}
 
 	#storedCertificate(host: string) {
-		return parseHostRecord(this.#deps.store.get(storeKeys.host(host, this.#caHash))).certificate;
+		const requested = this.#requestedHosts.get(host);
+		const key = requested?.subject === host ? requested.key : storeKeys.host(host, this.#caHash);
+		return parseHostRecord(this.#deps.store.get(key)).certificate;
 	}
 
 	/** Returns whether the KV store has a certificate for the host that should replace the local copy. */

@@ -11,13 +11,14 @@ export function orderProblem(state: OrderState, nowMs: number, localProblem: str
 	const { problem: caProblem, pausedUntilMs = 0 } = state.limits;
 	if (certificate !== undefined && nowMs < certificate.renewAtMs) return undefined;
 
+	if (localProblem !== undefined) return localProblem;
+	if (dnsProblem !== undefined) return dnsProblem;
+	if (checkProblem !== undefined) return orderFailure === undefined ? checkProblem : `${checkProblem}; ${orderFailure}`;
+
 	const rateLimitedUntilMs = order === undefined ? allowedAtMs(state) : 0;
 	const nextAttemptAtMs = Math.max(order?.resumeAtMs ?? retryAtMs, pausedUntilMs, rateLimitedUntilMs);
 	const nextAttempt = nextAttemptAtMs > nowMs ? `; the next attempt is at ${formatUtcTime(nextAttemptAtMs)}` : "";
 
-	if (localProblem !== undefined) return localProblem;
-	if (dnsProblem !== undefined) return dnsProblem;
-	if (checkProblem !== undefined) return orderFailure === undefined ? checkProblem : `${checkProblem}; ${orderFailure}`;
 	if (caProblem !== undefined || orderFailure !== undefined) return `${caProblem ?? orderFailure}${nextAttempt}`;
 	return rateLimitedUntilMs > nowMs ? `waiting because of the CA's rate limits${nextAttempt}` : undefined;
 }

@@ -85,17 +85,14 @@ export class HostWork {
 		};
 	}
 
-	/**
-	 * Stores the result of a reachability check; `problem` is undefined if the check passed. A failure is not logged for
-	 * a service's domain, whose DNS is up to a customer.
-	 */
-	async recordCheck(problem: string | undefined, isDomain: boolean): Promise<void> {
+	/** Stores the result of a reachability check; `problem` is undefined if the check passed. */
+	async recordCheck(problem: string | undefined): Promise<void> {
 		const { checkProblem, dnsProblem } = this.state().record;
 		// A failed check replaces any DNS problem, so that case needs a write even if the check's result is the same.
 		const clearsDnsProblem = problem !== undefined && dnsProblem !== undefined;
 		if (checkProblem === problem && !clearsDnsProblem) return;
 
-		if (problem !== undefined && !isDomain) this.#deps.log.warn(`${this.#host} ${problem}`);
+		if (problem !== undefined) this.#deps.log.warn(`${this.#host} ${problem}`);
 		await this.#updateState((state, nowMs) => {
 			// The result no longer matters if the host has received a certificate in the meantime.
 			const hasFreshCertificate = nowMs < (state.record.certificate?.renewAtMs ?? 0);

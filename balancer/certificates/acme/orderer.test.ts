@@ -28,6 +28,8 @@ class SimulatedWorld {
 	readonly asks: number[] = [];
 	lifetimeMs = 90 * dayMs;
 	isLocked = false;
+	/** The number of keys in each write. */
+	readonly writeSizes: number[] = [];
 	check: (host: string) => string | undefined = () => undefined;
 	prepare: () => Challenge = () => "http-01";
 	onOrder: (host: string) => void = () => {};
@@ -93,13 +95,14 @@ class SimulatedWorld {
 	}
 
 	#start(): Orderer {
-		const { values, clock, hosts } = this;
+		const { values, clock, hosts, writeSizes } = this;
 		const random = fakeRandom(1);
 		const records: SharedRecords = {
 			get: (key) => values.get(key),
 			keys: () => values.keys(),
 			async update(_keys, change) {
 				const changes = change();
+				if (changes !== undefined) writeSizes.push(Object.keys(changes).length);
 				for (const [key, value] of Object.entries(changes ?? {})) {
 					if (value === undefined) values.delete(key);
 					else values.set(key, parseObject(JSON.stringify(value)));
@@ -396,10 +399,10 @@ test("a service's domain is not ordered until its DNS leads here, and is checked
 	await world.run(dayMs);
 	checkTimes.length = 0;
 	await world.run(hourMs);
-	expect([world.orders, world.state().limits.ordersFullAtMs, checkTimes.length]).toEqual([[], undefined, 6]);
+	expect([world.orders, world.state().limits.ordersFullAtMs, checkTimes.length]).toEqual([[], undefined, 2]);
 
 	world.check = () => undefined;
-	await world.run(10 * minuteMs);
+	await world.run(30 * minuteMs);
 	expect([world.issued.length, world.problem()]).toEqual([1, undefined]);
 });
 
@@ -426,4 +429,15 @@ test("a domain whose customer has left is not renewed", async () => {
 	world.check = () => wrong;
 	await world.run(dayMs);
 	expect([world.orders.length, world.problem()]).toEqual([1, wrong]);
+});
+
+test("the failed checks of many domains are stored in a few transactions, and only once", async () => {
+	const hosts = Array.from({ length: 150 }, (_, at) => `c${at}.example`);
+	const world = new SimulatedWorld(hosts);
+	for (const host of hosts) world.domains.set(host, 0);
+	world.check = () => wrong;
+	await world.run(30 * minuteMs);
+
+	expect(world.writeSizes).toEqual([64, 64, 22]);
+	expect(new Set(hosts.map((host) => world.problem(host)))).toEqual(new Set([wrong]));
 });

@@ -6,6 +6,7 @@ import { hourMs, minuteMs } from "../order-limits.ts";
 import { isNewerThan, parseHostRecord } from "../order-records.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { ChallengeRecords } from "./challenge-records.ts";
+import { FailedDomainChecks } from "./domain-checks.ts";
 import { HostWork, type LockTerm, type WorkDependencies } from "./host-work.ts";
 import { parseIssuedCertificate } from "./issued.ts";
 import { type LastCheck, nextStep, recordRemovalAtMs, type Step, unreportedChecks } from "./schedule.ts";
@@ -83,7 +84,8 @@ const requestsMax = 4;
  * time out.
  */
 const checksMax = 200;
-const checkBatchMs = 100;
+/** How long finished checks wait for the next planning while many others are running. */
+const checkBatchMs = 250;
 /** The lock is released if no task is due within this time. */
 const idleMsMax = minuteMs;
 const retryMs = 5_000;
@@ -99,12 +101,14 @@ export class Orderer {
 	readonly #closing = new AbortController();
 	/** For each host, the object that carries out its steps, and the result of its last reachability check. */
 	readonly #hosts = new Map<string, HostEntry>();
+	readonly #failedDomains: FailedDomainChecks;
 	readonly #running: Promise<void>;
 	#interruptSleep: (() => void) | undefined;
 	#problem: string | undefined;
 
 	constructor(deps: OrdererDependencies) {
 		this.#deps = deps;
+		this.#failedDomains = new FailedDomainChecks(deps);
 		this.#running = this.#run();
 	}
 
@@ -323,10 +327,10 @@ export class Orderer {
 
 				// The first few failures are not reported, because the balancers may still be adding the host.
 				const failures = problem === undefined ? 0 : (entry.check?.failures ?? 0) + 1;
-				const isDomain = entry.addedAtMs !== undefined;
-				const isKnownToFail = isDomain && entry.work.state().record.checkProblem !== undefined;
-				if (failures === 0 || failures > unreportedChecks || isKnownToFail)
-					await entry.work.recordCheck(problem, isDomain);
+				if (problem !== undefined && entry.addedAtMs !== undefined) {
+					const isKnownToFail = entry.work.state().record.checkProblem !== undefined;
+					if (failures > unreportedChecks || isKnownToFail) await this.#failedDomains.record(name, problem);
+				} else if (failures === 0 || failures > unreportedChecks) await entry.work.recordCheck(problem);
 				entry.check = { atMs, failures };
 				return;
 			}

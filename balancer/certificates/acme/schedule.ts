@@ -56,7 +56,7 @@ const uncheckedPausesMs = [minuteMs, 9 * minuteMs, 90 * minuteMs, dayMs];
  * A service's domain that fails the check is checked again at the longest of these intervals that is at most a tenth of
  * its age. Each interval divides the next, so that thousands of domains wake the balancer only once.
  */
-const domainIntervalsMs = [5_000, 30_000, minuteMs, 5 * minuteMs, 10 * minuteMs];
+const domainIntervalsMs = [5_000, 30_000, minuteMs, 5 * minuteMs, 10 * minuteMs, 30 * minuteMs];
 const failedOrderPausesMs = [1, 4, 16, 60, 240, 720, 1_440].map((minutes) => minutes * minuteMs);
 const caOutagePausesMs = [10_000, 30_000, minuteMs, 5 * minuteMs, 15 * minuteMs];
 const dnsProviderPausesMs = [5_000, 15_000, 30_000, minuteMs, 2 * minuteMs, 5 * minuteMs];
@@ -85,6 +85,9 @@ export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs:
 	const isFetchBeforeRenewal = Math.max(askAtMs, nowMs) < renewAtMs;
 	if (isFetchBeforeRenewal) return { kind: "fetch-renewal-info", atMs: Math.max(askAtMs, pausedUntilMs) };
 
+	if (addedAtMs !== undefined && check !== undefined && check.failures > 0)
+		return { kind: "check", atMs: Math.max(renewAtMs, nextDomainCheckMs(state.record, check, addedAtMs)) };
+
 	// Wildcards are validated by DNS, so they need no HTTP check.
 	const dueMs = Math.max(certificate?.renewAtMs ?? 0, retryAtMs, pausedUntilMs, allowedAtMs(state));
 	if (hasWildcard(state.host)) return { kind: "order", atMs: dueMs };
@@ -94,9 +97,6 @@ export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs:
 		const isCheckStillValid = Math.max(dueMs, nowMs) < check.atMs + checkValidMs;
 		return { kind: isCheckStillValid ? "order" : "check", atMs: dueMs };
 	}
-
-	if (addedAtMs !== undefined)
-		return { kind: "check", atMs: Math.max(dueMs, nextDomainCheckMs(state.record, check, addedAtMs)) };
 
 	// The last check has failed. Either repeat it or order anyway, whichever is due first.
 	const isChecked = false;
