@@ -24,6 +24,9 @@ import type { UserPair } from "./user-pairs.ts";
 const pollMs = 2_000;
 /** Each poll checks every host and every file, so with thousands of hosts the interval grows by this much per host. */
 const pollMsPerHost = 2;
+/** An idle balancer delays its work by this much for each domain of a service. Orders have their own timers. */
+const idleMsPerDomain = 500;
+const idleExtraMsMax = 600_000;
 
 export function createCertificates(settings: CertificateSettings, deps: CertificateDependencies): Certificates {
 	return new BalancerCertificates(settings, deps);
@@ -52,6 +55,8 @@ class BalancerCertificates implements Certificates {
 	 * before that, because they would delete certificates that only appear to be unused.
 	 */
 	#hosts: Set<string> | undefined;
+	/** How many of the hosts were given to services. */
+	#domainCount = 0;
 	/** Access to the keys that all balancers share. Undefined until the secret that decrypts them has been loaded. */
 	#sharing: KeySharing | undefined;
 	/** The current error of each step of the background work: loading the secret, and the work of each source. */
@@ -111,6 +116,7 @@ class BalancerCertificates implements Certificates {
 		const nowMs = this.#deps.clock.nowMs();
 		let needsWork = this.#acme.setDomains(domains) || this.#hosts === undefined;
 		this.#hosts ??= new Set();
+		this.#domainCount = domains.size;
 
 		for (const host of this.#hosts) {
 			if (hosts.has(host)) continue;
@@ -219,7 +225,8 @@ class BalancerCertificates implements Certificates {
 			if (isWorkDue || this.#userDir !== undefined) this.#publish();
 			if (!isWorkDue) continue;
 
-			workDueMs = clock.monotonicMs() + untilNextTickMs(idleTickMs, clock);
+			const extraMs = Math.min(idleMsPerDomain * this.#domainCount, idleExtraMsMax);
+			workDueMs = clock.monotonicMs() + untilNextTickMs(idleTickMs, clock) + extraMs;
 			const isPoll = true;
 			this.#wake(isPoll);
 		}
