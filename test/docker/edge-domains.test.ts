@@ -62,8 +62,9 @@ it("a customer's domain is pending until its DNS leads here, and then follows it
 	await eventually("the state ok", async () => (await check()).exitCode === 0, 60_000);
 	expect([await reloads(), pebble.counts().orders]).toEqual([reloadsBefore, 2]);
 
+	const [, TOKEN = ""] = /SecretID: +(\S+)/.exec(await follow("Let your application add domains")) ?? [];
 	const responses = await succeed("bash", ["-ec", block("Let your application add domains", 1)], {
-		env: { TOKEN: "" },
+		env: { TOKEN },
 	});
 	const listed = JSON.parse(responses.slice(responses.indexOf("["))) as readonly Domain[];
 	expect(listed).toEqual([{ Name: shop, Service: "web", State: "ok", Problem: "" }]);
