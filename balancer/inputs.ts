@@ -17,6 +17,7 @@ import type { RoutesConfig } from "./settings/index.ts";
 import { leftPortsFile } from "./sources/left-ports.ts";
 import { findPortConflict } from "./sources/listeners.ts";
 import { Machine } from "./sources/machine.ts";
+import { MachineHealth } from "./sources/machine-health.ts";
 import { usablePartials } from "./sources/partials.ts";
 import { type RouteInput, RouteSources } from "./sources/sources.ts";
 import { WebPorts } from "./sources/web-ports.ts";
@@ -42,6 +43,8 @@ export class Inputs {
 	readonly machine: Machine;
 	/** Undefined if the ports for HTTP and HTTPS are always open. */
 	readonly webPorts: WebPorts | undefined;
+	/** Undefined without a health path. */
+	readonly health: MachineHealth | undefined;
 	readonly certificates: Certificates;
 	readonly link: Link | undefined;
 	/**
@@ -84,6 +87,9 @@ export class Inputs {
 			},
 		});
 
+		const hasHealthPath = config.healthPath !== "" && !dependencies.passive;
+		this.health = hasHealthPath ? new MachineHealth(config.dataDir, dependencies) : undefined;
+
 		const { dataDir, keyFile, certificatesDir: dir, acme, byName: waitsForHosts } = config;
 		this.certificates = createCertificates({ dataDir, keyFile, dir, acme, waitsForHosts }, dependencies);
 
@@ -122,6 +128,7 @@ export class Inputs {
 			this.sources.run(),
 			this.machine.run(signal),
 			this.webPorts?.run(signal),
+			this.health?.run(),
 			this.link?.run(),
 			this.#internalNames?.run(activity, signal, onChange),
 		]);
@@ -197,8 +204,9 @@ export class Inputs {
 
 		const getEjected = (key: string) => this.traffic.ejected(key);
 		const isDeploying = (address: RouteAddress) => this.sources.isDeploying(address);
+		const isInService = this.health?.isInService;
 		const snapshot = buildSnapshot(
-			{ table, domains, users: records.users, instancesOf, getEjected, isDeploying, ...resources },
+			{ table, domains, users: records.users, instancesOf, getEjected, isDeploying, isInService, ...resources },
 			this.#snapshot,
 		);
 		this.#snapshot = snapshot;

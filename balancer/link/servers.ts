@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import { type Server, selectInstances } from "../../template/haproxy/index.ts";
 import { grpcServer } from "../options/grpc-servers.ts";
 import { h2cCheck, serverLines } from "../options/protocol.ts";
+import { proxyProtocolLines } from "../options/proxy-protocol.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Claim } from "../routes/labels.ts";
 import type { RouteTable } from "../routes/types.ts";
@@ -13,6 +14,13 @@ import type { RouteTable } from "../routes/types.ts";
  */
 
 export type LinkProtocol = keyof typeof serverLines | "tcp";
+
+/** An instance with its own `ROUTE_PROXY_PROTOCOL`. Instances with and without it can thus share a route. */
+type ServedInstance = RouteInstance & { readonly ProxyProtocol?: keyof typeof proxyProtocolLines };
+
+export function withProxyProtocol(instance: RouteInstance, { proxyProtocol }: Claim["options"]): ServedInstance {
+	return proxyProtocol === undefined ? instance : { ...instance, ProxyProtocol: proxyProtocol };
+}
 
 /** The local servers to which this balancer delivers requests from other balancers, by backend. */
 export type Deliveries = Readonly<Record<"link_http" | "link_tcp", readonly Server[]>>;
@@ -27,9 +35,10 @@ const shortHash = (value: unknown) => hash("sha256", JSON.stringify(value), "hex
  * Returns the name of an instance's delivery server. It includes a hash of the instance's labels. If the container is
  * replaced by one with different labels, a sending balancer that still applies the old rules therefore cannot reach it.
  */
-function deliveryName({ ID, Name, Meta, Tags }: RouteInstance, protocol: LinkProtocol): string {
+function deliveryName({ ID, Name, Meta, Tags, ProxyProtocol }: ServedInstance, protocol: LinkProtocol): string {
 	const labels = Object.entries(Meta).sort(([a], [b]) => (a < b ? -1 : 1));
-	return `${protocol}-${shortHash([ID, Name, labels, Tags.filter((tag) => tag.startsWith("urlprefix-"))])}`;
+	const kind = ProxyProtocol === undefined ? protocol : `${protocol}-${ProxyProtocol}`;
+	return `${kind}-${shortHash([ID, Name, labels, Tags.filter((tag) => tag.startsWith("urlprefix-"))])}`;
 }
 
 /** Returns the SNI name that makes the balancer `peer` deliver a request to this instance. */
@@ -56,12 +65,13 @@ const ownPoolOption = "pool-conn-name var(txn.pool)";
  * options, because a running server cannot change its options and must be replaced under a new name.
  */
 export function linkServerOptions(
-	instance: RouteInstance,
+	instance: ServedInstance,
 	protocol: LinkProtocol,
 	hasLink: boolean,
 ): { nameSuffix: string; options?: string } {
 	const { Link: link, Node, ID } = instance;
 	const directOptions = hasLink && protocol === "http" ? ownPoolOption : protocolOptions(protocol);
+	if (instance.ProxyProtocol !== undefined) return proxyProtocolServerOptions(instance, instance.ProxyProtocol);
 	if (link === undefined) return { nameSuffix: "", ...(directOptions === ownPoolOption && { options: directOptions }) };
 
 	// Set the cookie for sticky sessions explicitly. HAProxy would derive it from the server's address, which is the same
@@ -72,6 +82,16 @@ export function linkServerOptions(
 	const name = linkServerName(instance, protocol, link.name);
 	const options = `${cookie}${link.tls} sni str(${name})${protocol === "h2c" ? " proto h2" : ""}`;
 	return { nameSuffix: `.link-${shortHash(name)}`, options };
+}
+
+/** A header from the sender would precede the link's TLS handshake, so SNI carries the addresses instead. */
+function proxyProtocolServerOptions(instance: ServedInstance, version: keyof typeof proxyProtocolLines) {
+	const { Link: link } = instance;
+	if (link?.way !== "linked") return { nameSuffix: `.proxy-${version}`, options: proxyProtocolLines[version] };
+
+	const sni = `str(${deliveryName(instance, "tcp")}_),concat(,txn.origin,.${link.name})`;
+	// A resumed TLS session could keep the name of the connection that created it.
+	return { nameSuffix: `.link-${shortHash(sni)}`, options: `${link.tls} no-ssl-reuse sni ${sni}` };
 }
 
 /**
@@ -91,7 +111,9 @@ const serversByClaim = new WeakMap<Claim, readonly Server[]>();
 export function buildDeliveries(table: RouteTable, authInstances: readonly RouteInstance[]): Deliveries {
 	const routed = [...table.routes.values()].flatMap(({ claims }) =>
 		claims.flatMap((claim) => {
-			const servers = serversByClaim.get(claim) ?? deliveryServers(claim.instance, linkProtocol(claim));
+			const servers =
+				serversByClaim.get(claim) ??
+				deliveryServers(withProxyProtocol(claim.instance, claim.options), linkProtocol(claim));
 			serversByClaim.set(claim, servers);
 			return servers;
 		}),
@@ -107,10 +129,12 @@ export function buildDeliveries(table: RouteTable, authInstances: readonly Route
  * Returns the delivery servers for an instance, if it is on this machine. They have weight 0, so they receive only the
  * requests that select them by name.
  */
-function deliveryServers(instance: RouteInstance, protocol: LinkProtocol): readonly Server[] {
+function deliveryServers(instance: ServedInstance, protocol: LinkProtocol): readonly Server[] {
 	if (instance.Link?.way !== "local") return [];
 
-	const named = { name: deliveryName(instance, protocol), options: protocolOptions(protocol) };
+	const { ProxyProtocol: version } = instance;
+	const options = version === undefined ? protocolOptions(protocol) : proxyProtocolLines[version];
+	const named = { name: deliveryName(instance, protocol), options };
 	const checked = protocol === "h2c" && { options: `${named.options} ${h2cCheck}`, startsDown: true };
 	const servers = selectInstances([withLinkAddress(instance)]).instances.map(
 		({ address, port }): Server => ({

@@ -24,6 +24,7 @@ import type { RouteOption } from "./option.ts";
 import { prefer } from "./prefer.ts";
 import { probe } from "./probe.ts";
 import { protocol } from "./protocol.ts";
+import { proxyProtocol } from "./proxy-protocol.ts";
 import { redirect } from "./redirect.ts";
 import { redirectFrom } from "./redirect-from.ts";
 import { requestHeaders } from "./request-headers.ts";
@@ -75,6 +76,7 @@ const list = {
 	probe,
 	reuseConnections,
 	protocol,
+	proxyProtocol,
 };
 
 type Key = keyof typeof list;

@@ -1,7 +1,14 @@
 import { hash } from "node:crypto";
 import { crc32 } from "../../lib/checksum/index.ts";
 import { type Server, selectInstances, takesRequests } from "../../template/haproxy/index.ts";
-import { isLinked, type LinkProtocol, linkProtocol, linkServerOptions, withLinkAddress } from "../link/servers.ts";
+import {
+	isLinked,
+	type LinkProtocol,
+	linkProtocol,
+	linkServerOptions,
+	withLinkAddress,
+	withProxyProtocol,
+} from "../link/servers.ts";
 import { grpcServer } from "../options/grpc-servers.ts";
 import { optionsIn, type RouteOptions } from "../options/list.ts";
 import type { OptionContext } from "../options/option.ts";
@@ -139,7 +146,8 @@ function claimServers(
 	const mayGetRequests = inUsePredicate(route);
 	const isOnStandby = deployStandbyPredicate(claims);
 
-	const instances = claims.map(({ instance, options }) => {
+	const instances = claims.map(({ instance: claimed, options }) => {
+		const instance = withProxyProtocol(claimed, options);
 		if (isOnStandby(instance)) return asStandby(instance, route);
 
 		const weight = mayGetRequests(instance) ? options.weight : 0;

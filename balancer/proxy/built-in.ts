@@ -16,7 +16,9 @@ import names from "./by-name.ctmpl";
 import errorPages from "./error-pages.ctmpl";
 import haproxy from "./haproxy.ctmpl";
 import headerCase from "./header-case.ctmpl";
+import healthPath from "./health-path.ctmpl";
 import nginx from "./nginx.ctmpl";
+import proxyProtocol from "./proxy-protocol.ctmpl";
 import requests from "./requests.ctmpl";
 import successor from "./successor.ctmpl";
 import unanswered from "./unanswered.lua";
@@ -56,7 +58,8 @@ export interface BuiltInProxy {
  */
 export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): string {
 	const fragments = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
-	fragments.push(unsafeMethods, accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
+	fragments.push(unsafeMethods, accessLog, errorPages, proxyProtocol);
+	if (!namesOnly) fragments.push(successor, healthPath, requests, bans, headerCase);
 	const definitions = fragments.flatMap((fragment) => fragment.split(/^\{\{- define /m));
 
 	const fillPlaceholders = (text: string): string =>

@@ -66,6 +66,7 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 	for (const name of link?.members ?? []) entries.set(`peer://${name}/`, "member");
 	for (const { name } of link?.deliveries.link_tcp ?? []) entries.set(`link://${name}/`, "known");
 
+	if (snapshot.isInService) entries.set("health://", "passing");
 	addChallengeEntries(entries, snapshot);
 	return entries;
 }

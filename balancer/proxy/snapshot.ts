@@ -28,6 +28,8 @@ export interface Snapshot {
 	readonly link?: (LinkState & { readonly deliveries: Deliveries }) | undefined;
 	/** The state of the internal names, if any route is restricted to certain callers. */
 	readonly inside?: InternalNamesState | undefined;
+	/** Whether the health path passes, if there is one. */
+	readonly isInService?: boolean | undefined;
 }
 
 export interface SnapshotInput {
@@ -38,6 +40,7 @@ export interface SnapshotInput {
 	readonly certificates: CertificateState;
 	readonly link?: LinkState | undefined;
 	readonly isDeploying?: (address: RouteAddress) => boolean;
+	readonly isInService?: boolean | undefined;
 	readonly getEjected?: (routeKey: string) => Ejected | undefined;
 	readonly inside?: InternalNamesState | undefined;
 }
@@ -54,6 +57,7 @@ export function buildSnapshot(
 		inside,
 		getEjected,
 		isDeploying,
+		isInService,
 	}: SnapshotInput,
 	previous: Snapshot | undefined,
 ): Snapshot {
@@ -105,6 +109,7 @@ export function buildSnapshot(
 		held,
 		certificates,
 		inside,
+		isInService,
 		link: link && { ...link, deliveries: buildDeliveries(table, authInstances) },
 	};
 }

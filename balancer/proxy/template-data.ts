@@ -111,6 +111,8 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		TLSCiphers: config.tlsCiphers.join(":"),
 		TCPPorts: tcpPorts,
 		TrustedProxies: trustedProxies,
+		AcceptsProxyProtocol: config.proxyProtocol,
+		HealthPath: config.healthPath,
 		ByName: config.byName,
 		NamesOnly: config.namesOnly,
 		User: user ?? "",

@@ -32,6 +32,9 @@ function findUnmetRequirement(
 		return `there is no set named ${options.use?.[0]}, and partials do not work with ${address?.scheme}://`;
 	if (httpOnlyOption !== undefined) return `ROUTE_${httpOnlyOption.label} does not work with ${address?.scheme}://`;
 
+	if (isHttp && options.proxyProtocol !== undefined)
+		return "ROUTE_PROXY_PROTOCOL needs tcp:// or tls://; with HTTP, the client's address is in X-Real-Ip";
+
 	if (kind === "nginx") {
 		// The value 0 turns an option off.
 		const haproxyOnlyLabel = usedOptions.find((option) => options[option.key] !== 0 && !worksWithNginx(option))?.label;

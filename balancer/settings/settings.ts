@@ -69,6 +69,8 @@ export const routeSettings = {
 		"networks",
 		"Clients whose X-Forwarded headers are kept; also accepts lan, cloudflare, tailscale",
 	),
+	"proxy-protocol": bool("", "Require the PROXY protocol, version 1 or 2, from the trusted proxies"),
+	"health-path": text("path", "Answer a load balancer's health checks at this path, on every host"),
 	user: text(
 		"name",
 		"User to switch to after opening the ports (default for root: the balancer's own user, or nobody)",
@@ -109,6 +111,9 @@ export function routesConfig(layer: RoutesLayer) {
 	if (byName && kind === "nginx")
 		throw invalid("kind", "-by-name and -names-only need HAProxy, but the balancer is nginx");
 
+	const proxyProtocol = layer["proxy-protocol"] === true;
+	if (proxyProtocol) validateProxyProtocol(layer);
+
 	const dataDir = resolveDataDir(layer["data-dir"]);
 	const httpPort = validatePort(layer["http-port"] ?? 80, "http_port");
 	const httpsPort = validatePort(layer["https-port"] ?? 443, "https_port");
@@ -136,6 +141,8 @@ export function routesConfig(layer: RoutesLayer) {
 		tcpPorts,
 		linkPort: layer["link-port"] ? validatePort(layer["link-port"], "link_port") : 0,
 		trustedProxies: (layer["trusted-proxies"] ?? []).flatMap(parseTrustedProxy),
+		proxyProtocol,
+		healthPath: parseHealthPath(layer),
 		user: layer.user,
 		accessLog: parseAccessLogFormat(layer["access-log"] || "false", kind),
 		partialsDir: layer.partials && resolve(layer.partials),
@@ -172,6 +179,26 @@ function parseTrustedProxy(value: string) {
 			`"${value}" is not an IP address, a network, or one of lan, cloudflare and tailscale`,
 		);
 	return network;
+}
+
+function validateProxyProtocol({ kind, "trusted-proxies": proxies = [] }: RoutesLayer): void {
+	if (kind === "nginx")
+		throw invalid("proxy_protocol", "needs HAProxy, because nginx would accept it from every client");
+	if (proxies.length === 0) throw invalid("proxy_protocol", "needs the load balancer's addresses in trusted_proxies");
+	if (proxies.some((value) => value.toLowerCase() === "lan"))
+		throw invalid(
+			"trusted_proxies",
+			"with lan, this machine and its containers would have to use the PROXY protocol too; list only the load balancer's addresses",
+		);
+}
+
+/** Returns the path for health checks; empty if there is none. */
+function parseHealthPath({ "health-path": path = "", kind, "names-only": namesOnly }: RoutesLayer): string {
+	if (path === "") return "";
+	if (kind === "nginx" || namesOnly) throw invalid("health_path", "needs HAProxy, and does not work with names_only");
+	if (!/^\/[\w./-]{1,100}$/.test(path))
+		throw invalid("health_path", "expected a path such as /disco-health, with at most 100 letters, digits and / . _ -");
+	return path;
 }
 
 /** Returns the format of the access log; empty if it is off. */

@@ -7,6 +7,8 @@ import type { Environment } from "../child.ts";
  */
 const protectiveVariables: Readonly<Record<string, string>> = {
 	DISCO_TRUSTED_PROXIES: "all clients of a proxy would appear to have that proxy's address",
+	DISCO_PROXY_PROTOCOL: "the load balancer's connections would be rejected",
+	DISCO_HEALTH_PATH: "the load balancer's health checks would fail",
 	DISCO_BALANCER_BIND: "the routes would be served on all addresses",
 	DISCO_HTTP_PORT: "the routes would move to port 80",
 	DISCO_HTTPS_PORT: "the routes would move to port 443",

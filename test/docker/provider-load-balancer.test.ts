@@ -6,7 +6,7 @@ import { readBlocks } from "../documents/pages.ts";
 import { newDir, send, writeCertificate } from "../routes/support.ts";
 import { applicationMount } from "../support/application.mjs";
 import { startCrowd } from "../support/crowd/index.ts";
-import { background, eventually, outcome, succeed } from "../support/programs.ts";
+import { background, eventually, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 
@@ -34,12 +34,12 @@ function providerConfiguration(dir: string, addresses: readonly string[]): strin
 		option forwardfor
 		http-request set-header x-forwarded-proto https
 		option httpchk
-		http-check send meth GET uri / ver HTTP/1.1 hdr host %[bc_dst]
+		http-check send meth GET uri /disco-health
 		http-check expect status 200
 		${backend.join("\n")}\n`;
 }
 
-it("a provider's load balancer checks the machines by address, and loses no request while one reboots", async (test) => {
+it("a provider's load balancer checks the health path, and loses no request while one reboots", async (test) => {
 	const [cluster, dir] = [new ThreeMachines(network), newDir()];
 	test.onTestFinished(async ({ task }) => {
 		if (task.result?.state === "fail") console.error(await cluster.describe());
@@ -48,15 +48,15 @@ it("a provider's load balancer checks the machines by address, and loses no requ
 
 	const machines = [0, 1, 2];
 	const follow = (at: number, heading: string, block = 0) => {
-		const standIn = `-v ${applicationMount} -e PORT=80 ${nodeImage} node /app.mjs`;
 		const text = readBlocks(page, "bash", heading)[block] ?? "false";
-		const script = text.replaceAll("10.0.0.1", cluster.addressOf(at)).replace("nginx:alpine", standIn);
-		return succeed(...cluster.at(at).command("sh", "-ec", script));
+		const disco = `disco() { XDG_CONFIG_HOME=${dir.path}/m${at} ${process.execPath} ${resolve("dist/disco.js")} "$@"; }`;
+		const script = `${disco}\ndisco login -docker\n${text.replaceAll("10.0.0.100", provider)}`;
+		const [program, args] = cluster.at(at).command("sh", "-ec", script);
+		return succeed(program, args, { timeoutMs: 300_000 });
 	};
 
-	const [trust = ""] = readBlocks(page, "text", "Trust the load balancer");
 	await cluster.start(nodeImage);
-	await cluster.formCluster(...trust.trim().replace("10.0.0.100", provider).split(" "));
+	await cluster.formCluster();
 	await cluster.allVote();
 
 	const shop = ["--name=shop", "-eSERVICE_5000_NAME=shop", "-eSERVICE_5000_ROUTE=shop.example.com"];
@@ -82,9 +82,11 @@ it("a provider's load balancer checks the machines by address, and loses no requ
 	};
 	await checksAre(404, 404, 404);
 
-	for (const at of machines) await follow(at, "Respond to its health checks");
+	for (const at of machines) {
+		await follow(at, "Trust the load balancer");
+		await cluster.allVote();
+	}
 	await checksAre(200, 200, 200);
-	expect(await follow(0, "Respond to its health checks", 1)).toBe("200\n");
 
 	for (const at of machines) {
 		const machine = { host: cluster.addressOf(at), httpPort: 80, httpsPort: 443 };
@@ -102,20 +104,17 @@ it("a provider's load balancer checks the machines by address, and loses no requ
 
 	const rebooted = cluster.at(2);
 	await follow(2, "Drain a machine");
-	await follow(2, "Drain a machine", 1);
 	await checksAre(200, 200, 503);
 	await moreVisits();
-	const status = await outcome(...rebooted.command("docker", "exec", "disco", "disco", "status"));
-	expect(status.stdout).toContain(`http://${cluster.addressOf(2)}`);
 
-	await rebooted.docker("kill", "disco", "shop", "up");
+	await rebooted.docker("kill", "disco", "shop");
 	await moreVisits();
-	await rebooted.docker("start", "disco", "shop", "up");
+	await rebooted.docker("start", "disco", "shop");
 	await cluster.allVote();
 	await eventually("the agent", () => rebooted.disco("maint"), waitMs);
 	await checksAre(200, 200, 503);
 
-	await eventually("the end of the maintenance", () => follow(2, "Drain a machine", 2), waitMs);
+	await eventually("the end of the maintenance", () => follow(2, "Drain a machine", 1), waitMs);
 	await checksAre(200, 200, 200);
 	await moreVisits();
 
