@@ -10,6 +10,10 @@ export const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./commands/acl.ts")).acl,
 	},
 	agent: { summary: "Run an agent", load: async () => (await import("./commands/agent.ts")).agent },
+	backup: {
+		summary: "Save a secure cluster in one file",
+		load: async () => (await import("./commands/backup.ts")).backup,
+	},
 	catalog: {
 		summary: "List datacenters, nodes and services",
 		load: async () => (await import("./commands/catalog.ts")).catalog,

@@ -1,6 +1,5 @@
-import { homedir } from "node:os";
-import { join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
+import { profilePath } from "../lib/node/profile-path.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
 import { parseAgentAddress } from "./address.ts";
 import type { ClientOptions } from "./options.ts";
@@ -26,10 +25,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** Maximum size of a profile. The limit keeps an unrelated large file from being read into memory. */
 const fileBytesMax = 1024 * 1024;
 
-export function profilePath(env: Environment): string {
-	const configDir = env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config");
-	return join(configDir, "disco", "profile.json");
-}
+export { profilePath };
 
 /**
  * Reads the user's profile. Returns undefined if the file is missing or the user may not read it. Fails with

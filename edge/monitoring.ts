@@ -10,7 +10,7 @@ const socketsDir = "/data/metrics";
 
 /** What `DISCO_NOTIFY`, `DISCO_UI` and `DISCO_METRICS` add to disco-edge. */
 interface Monitoring {
-	/** The environment for all programs. It omits `DISCO_NOTIFY`, which can contain secrets that only the agent needs. */
+	/** The environment for all programs. It omits the variables with secrets that only the agent needs. */
 	readonly env: Environment;
 	readonly agentEnv: Environment;
 	readonly agentArgs: readonly string[];
@@ -20,7 +20,7 @@ interface Monitoring {
 
 /** Parses and validates the monitoring variables, without side effects. Errors: `OPTION_INVALID`, `CONFIG_INVALID`. */
 export function edgeMonitoring(containerEnv: Environment): Monitoring {
-	const { DISCO_NOTIFY, ...env } = containerEnv;
+	const { DISCO_NOTIFY, DISCO_BACKUP_COMMAND, ...env } = containerEnv;
 	// Only validate the receivers here. The agent parses them again.
 	parseReceivers(DISCO_NOTIFY);
 	const ui = parseUiRoute(env);
@@ -31,7 +31,7 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 
 	return {
 		env: { ...env, ...(metrics && { DISCO_METRICS_SOCKETS: prefix }) },
-		agentEnv: { DISCO_NOTIFY },
+		agentEnv: { DISCO_NOTIFY, DISCO_BACKUP_COMMAND },
 		agentArgs: ui === undefined ? [] : [`-hcl=http_config { allowed_hosts = ["${ui.host}"] }`],
 		tools(log) {
 			const tools: Program[] = [];

@@ -8,8 +8,8 @@ const secretNamePatterns: Readonly<Record<string, RegExp>> = {
 type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
- * Returns the variables without the ACME account secret, the notification URLs and the secrets of the given DNS
- * providers.
+ * Returns the variables without the ACME account secret, the notification URLs, the backups' command and the secrets
+ * of the given DNS providers.
  */
 export function withoutProviderSecrets(
 	providers: readonly (string | undefined)[],
@@ -18,6 +18,7 @@ export function withoutProviderSecrets(
 	const isSecret = (name: string) =>
 		name === "DISCO_ACME_EAB_HMAC" ||
 		name === "DISCO_NOTIFY" ||
+		name === "DISCO_BACKUP_COMMAND" ||
 		Object.entries(secretNamePatterns).some(
 			([provider, pattern]) => providers.includes(provider) && pattern.test(name),
 		);

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { archiveCommand } from "./backup.ts";
 import { loadAgentConfig } from "./index.ts";
 
 const host = { hostName: "machine", env: {}, addresses: ["10.1.2.3"] };
@@ -23,4 +24,15 @@ it.each([
 	["backup { enabled = true }", "backup.path is missing"],
 ])("refuses %s", (hcl, text) => {
 	expect(() => load(hcl, "-dev")).toThrow(text);
+});
+
+it("refuses a DISCO_BACKUP_COMMAND that would never run, except on a client", () => {
+	const agent = { isServer: true, isSecure: true, backup: load("backup { enabled = true }", ...server) };
+	const read = (change: Partial<typeof agent>) =>
+		archiveCommand({ DISCO_BACKUP_COMMAND: "a" }, { ...agent, ...change });
+
+	expect([read({}), read({ isServer: false, backup: undefined })]).toEqual(["a", ""]);
+	expect(() => read({ isSecure: false })).toThrow("needs a secure cluster");
+	expect(() => read({ backup: undefined })).toThrow("needs backups");
+	expect(() => read({ backup: load('backup { command = "b" }', ...server) })).toThrow("only one of");
 });

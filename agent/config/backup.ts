@@ -38,6 +38,23 @@ export function backupConfig(
 	return { dir: resolve(path || join(dataDir, "backups")), intervalMs, retain, command };
 }
 
+/**
+ * Returns the command that gets each backup together with the cluster's secrets, or an empty string. Clients ignore it,
+ * so that all machines can have the same variables. Fails with `CONFIG_INVALID`.
+ */
+export function archiveCommand(
+	env: Readonly<Record<string, string | undefined>>,
+	agent: { readonly isServer: boolean; readonly isSecure: boolean; readonly backup: BackupConfig | undefined },
+): string {
+	const command = env["DISCO_BACKUP_COMMAND"]?.trim() ?? "";
+	if (command === "" || !agent.isServer) return "";
+
+	if (!agent.isSecure) throw invalid("DISCO_BACKUP_COMMAND needs a secure cluster's identity; use backup.command");
+	if (agent.backup === undefined) throw invalid("DISCO_BACKUP_COMMAND needs backups; set backup { enabled = true }");
+	if (agent.backup.command !== "") throw invalid("set only one of DISCO_BACKUP_COMMAND and backup.command");
+	return command;
+}
+
 function invalid(text: string): DiscoError {
 	return new DiscoError("CONFIG_INVALID", text);
 }

@@ -9,7 +9,7 @@ import { aclConfig } from "./acl.ts";
 import { hostAddresses, parseSingleAddress } from "./addresses.ts";
 import { advertisedAddresses } from "./advertise.ts";
 import { auditConfig } from "./audit.ts";
-import { backupConfig } from "./backup.ts";
+import { archiveCommand, backupConfig } from "./backup.ts";
 import { checkDeprecatedScripts, checkSettings } from "./checks.ts";
 import { clusterConfig } from "./cluster.ts";
 import { checkContradictions, checkPortConflicts } from "./contradictions.ts";
@@ -189,6 +189,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	const staysForRestart = !compat && readEdgeStart(host.env) !== undefined;
 	for (const warning of unusedKeyWarnings(fragment)) warn(warning);
 
+	const backup = backupConfig(fragment, role.server);
 	const config: Omit<RuntimeConfig, "isConfiguredAlone"> = {
 		dev,
 		compat,
@@ -220,7 +221,8 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		...checkSettings(fragment),
 		log: logConfig(fragment),
 		audit: auditConfig(fragment),
-		backup: backupConfig(fragment, role.server),
+		backup,
+		archiveCommand: archiveCommand(host.env, { isServer: role.server, isSecure: identity !== undefined, backup }),
 		notify: parseReceivers(host.env["DISCO_NOTIFY"]),
 		protect: fragment.protect ?? 0,
 		autoReload: fragment.auto_reload_config ?? false,

@@ -156,6 +156,8 @@ export interface RuntimeConfig {
 	readonly audit: AuditFileConfig | undefined;
 	/** Undefined on client agents, and if backups are off. */
 	readonly backup: BackupConfig | undefined;
+	/** The value that `DISCO_BACKUP_COMMAND` had at startup, or an empty string. It may contain a secret. */
+	readonly archiveCommand: string;
 	/** The notification receivers that `DISCO_NOTIFY` listed at startup. Their URLs are secrets. */
 	readonly notify: readonly Receiver[];
 	/**

@@ -1,5 +1,11 @@
 export { openSecretValue } from "../datacenter/index.ts";
-export { readSnapshotContent, type SnapshotContent, savedServers, summarizeSnapshot } from "../snapshot/index.ts";
+export {
+	readSnapshotContent,
+	type SnapshotContent,
+	savedServers,
+	summarizeSnapshot,
+	writeBackupArchive,
+} from "../snapshot/index.ts";
 export { banner } from "./banner.ts";
 export { checkDefinitions } from "./definitions.ts";
 export { type RecoveredServer, reachableServers, recoverServer } from "./recover-server.ts";

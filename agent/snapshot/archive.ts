@@ -114,7 +114,7 @@ export async function* encodeStreamedArchive(
 /** Reads an archive and verifies every checksum. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
 export async function decodeArchive(
 	archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array }> {
+): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array; readonly identity?: Uint8Array }> {
 	const files = decodeTar(await unpack(archive));
 	const requireFile = (name: string) => files.get(name) ?? fail(`${name} is missing`);
 	const [metaBytes, state, sums] = [requireFile("meta.json"), requireFile("state.bin"), requireFile("SHA256SUMS")];
@@ -132,7 +132,8 @@ export async function decodeArchive(
 	if (checksumsByFile.get("state.bin") !== (await inSlices(sha256([state]), nodeClock)))
 		fail("state.bin does not match its checksum");
 
-	return { meta: parseMeta(metaBytes, state.length), state };
+	const identity = files.get("identity.json");
+	return { meta: parseMeta(metaBytes, state.length), state, ...(identity && { identity }) };
 }
 
 async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Uint8Array> {

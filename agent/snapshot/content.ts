@@ -10,6 +10,8 @@ export interface SnapshotContent {
 	readonly records: readonly SnapshotRecord[];
 	/** Highest index in the records. */
 	readonly newestIndex: number;
+	/** The text of a server's identity file, which only a backup archive has. */
+	readonly identity?: string;
 }
 
 /**
@@ -17,9 +19,10 @@ export interface SnapshotContent {
  * `SNAPSHOT_TOO_LARGE`.
  */
 export async function readSnapshotContent(archive: AsyncIterable<Uint8Array>): Promise<SnapshotContent> {
-	const { meta, state } = await decodeArchive(archive);
+	const { meta, state, identity } = await decodeArchive(archive);
 	const newestIndex = meta.Index;
-	if (!isConsulState(state)) return { records: [...decodeSnapshotRecords(state)], newestIndex };
+	const secrets = identity && { identity: new TextDecoder().decode(identity) };
+	if (!isConsulState(state)) return { records: [...decodeSnapshotRecords(state)], newestIndex, ...secrets };
 
 	const records: SnapshotRecord[] = [];
 	await inSlices(

@@ -19,7 +19,7 @@ const groups: readonly {
 	{
 		title: "Operate",
 		main: ["agent", "members", "acl", "snapshot"],
-		more: ["edge", "cluster", "operator", "validate", "reload", "notify", "migrate"],
+		more: ["backup", "edge", "cluster", "operator", "validate", "reload", "notify", "migrate"],
 	},
 	{ title: "Gossip pool", main: [], more: ["join", "leave", "force-leave", "event", "exec"] },
 	{ title: "Credentials", main: ["login"], more: ["logout", "tls", "keygen", "keyring"] },

@@ -122,7 +122,7 @@ export interface CaKey {
 
 const fileModes = { mode: 0o600 };
 
-function identityPath(dataDir: string): string {
+export function identityPath(dataDir: string): string {
 	return join(dataDir, "cluster", "identity.json");
 }
 

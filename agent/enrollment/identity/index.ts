@@ -17,6 +17,7 @@ export {
 	type Founding,
 	type Identity,
 	type IdentityTokens,
+	identityPath,
 	type PrimaryDatacenter,
 	parseIdentity,
 	readIdentity,

@@ -1,15 +1,18 @@
+import { join } from "node:path";
+import { profilePath } from "../../../lib/node/profile-path.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
 import { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture } from "../../../protocol/api/index.ts";
 import type { BackupConfig } from "../../config/index.ts";
-import { withoutOtherIncarnations } from "../../enrollment/identity/index.ts";
+import { identityPath, withoutOtherIncarnations } from "../../enrollment/identity/index.ts";
 import { createStateMachine } from "../../fsm/index.ts";
 import type { StateEngine } from "../../leader/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import { openBackupDirectory } from "../../snapshot/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { scheduleBackups } from "./schedule.ts";
+import { sendArchive } from "./send-archive.ts";
 
-/** The timeout for `backup.command`. */
+/** The timeout for `backup.command` and `DISCO_BACKUP_COMMAND`. */
 const commandTimeoutMs = 600_000;
 
 /** Starts a server's scheduled backups and registers their metrics. */
@@ -24,6 +27,7 @@ export function startBackups(
 ): void {
 	const { store, log, leadership } = deps.engine;
 	const openBackupDir = ({ dir }: BackupConfig) => openBackupDirectory(dir, `${config.datacenter}-${config.nodeName}`);
+	const { archiveCommand, dataDir } = config;
 	const startMs = clock.nowMs();
 	let ownState: BackupState | undefined;
 
@@ -37,7 +41,11 @@ export function startBackups(
 
 	opened.push(
 		scheduleBackups({
-			config: () => active.current().config.backup,
+			config() {
+				const { backup } = active.current().config;
+				return backup && { ...backup, command: archiveCommand || backup.command };
+			},
+			sendsAtStart: archiveCommand !== "",
 			isLeader: () => leadership?.isLeader() !== false,
 			otherServersBackupTimes,
 			list: (settings) => openBackupDir(settings).list(),
@@ -47,8 +55,14 @@ export function startBackups(
 				const head = { index: Math.max(1, appliedIndex), term, nowMs: clock.nowMs() };
 				return openBackupDir(settings).add({ head, state: createStateMachine(store).snapshot() }, settings.retain);
 			},
-			send({ path }, command) {
-				const environment = { ...(process.env as Record<string, string>), DISCO_BACKUP_FILE: path };
+			send(backup, command) {
+				const environment = { ...(process.env as Record<string, string>), DISCO_BACKUP_FILE: backup.path };
+				if (archiveCommand !== "") {
+					const files = { identityFile: identityPath(dataDir), profileFile: profilePath(process.env) };
+					const scratchDir = join(dataDir, "backup-archive");
+					return sendArchive(backup, { command, scratchDir, ...files, environment, timeoutMs: commandTimeoutMs });
+				}
+
 				return runCommand({ argv: ["sh", "-c", command] }, { environment, timeoutMs: commandTimeoutMs, capture: true });
 			},
 			onState(state) {

@@ -9,7 +9,7 @@ import { scheduleBackups } from "./schedule.ts";
 const minuteMs = 60_000;
 
 /** Starts a leader that saves a backup every ten minutes. */
-function start() {
+function start(sendsAtStart = false) {
 	const clock = new FakeClock();
 	const world = {
 		isOn: true,
@@ -24,6 +24,7 @@ function start() {
 
 	scheduleBackups({
 		config: () => (world.isOn ? { dir: "", intervalMs: 10 * minuteMs, retain: 3, command: world.command } : undefined),
+		sendsAtStart,
 		isLeader: () => world.isLeader,
 		otherServersBackupTimes: () => world.otherServersBackupTimes,
 		list: async () => world.files,
@@ -98,4 +99,17 @@ it("reports whether a command is set, also after a reload", async () => {
 	world.command = "";
 	await pass(1);
 	expect(world.state).toMatchObject({ hasCommand: false, failed: "" });
+});
+
+it.each([
+	["its own newest backup", -2, 1],
+	["a new backup if another server has the newest", 0, 2],
+])("after a start, DISCO_BACKUP_COMMAND gets %s", async (_, otherMinutes, fileCount) => {
+	const { world, clock, pass } = start(true);
+	world.files.push({ path: "old", timeMs: clock.nowMs() - minuteMs });
+	world.otherServersBackupTimes = [clock.nowMs() + otherMinutes * minuteMs];
+
+	await pass(2);
+	expect(world.files).toHaveLength(fileCount);
+	expect(world.sent).toEqual(world.files.slice(-1));
 });

@@ -13,6 +13,11 @@ const retryMs = 60_000;
 export interface ScheduleDependencies {
 	/** Returns the active settings; undefined while backups are off. */
 	readonly config: () => BackupConfig | undefined;
+	/**
+	 * Whether the command gets the current backup as soon as this server first leads. A command that a restart has
+	 * brought, or that failed before the restart, then shows its result at once.
+	 */
+	readonly sendsAtStart?: boolean;
 	readonly isLeader: () => boolean;
 	/** Returns the time of the newest backup on each of the other live servers. */
 	readonly otherServersBackupTimes: () => readonly number[];
@@ -37,6 +42,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	let failedStep: BackupState["failed"] = "";
 	/** The latest backup, until `backup.command` has succeeded for it. */
 	let unsent: Backup | undefined;
+	let mustSend = deps.sendsAtStart === true;
 	let retryAtMs = 0;
 	let isStopped = false;
 
@@ -52,7 +58,8 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	async function backUpIfDue(config: BackupConfig): Promise<void> {
 		// List the directory on each check, so that a deleted backup does not count. Errors are ignored here, because
 		// saving the next backup then fails too and reports the reason.
-		newestMs = latestTime((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
+		const backups = await deps.list(config).catch(() => []);
+		newestMs = latestTime(backups.map(({ timeMs }) => timeMs));
 
 		if (!isLeader()) {
 			// Only the leader makes backups, so discard any pending retry.
@@ -62,7 +69,11 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 			return;
 		}
 
-		const isDue = untilDueMs(config) <= 0;
+		// Use an existing backup if it is the cluster's newest, so that many restarts do not displace the older ones.
+		if (mustSend && newestMs >= latestTime(deps.otherServersBackupTimes()))
+			unsent = backups.find(({ timeMs }) => timeMs === newestMs);
+
+		const isDue = untilDueMs(config) <= 0 || (mustSend && unsent === undefined);
 		if (clock.monotonicMs() < retryAtMs) return;
 
 		let step: BackupState["failed"] = "save";
@@ -75,6 +86,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 			}
 
 			step = "command";
+			mustSend = false;
 			if (unsent !== undefined && config.command !== "") await deps.send(unsent, config.command);
 			failedStep = "";
 			unsent = undefined;

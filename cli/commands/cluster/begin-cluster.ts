@@ -24,15 +24,16 @@ import {
 
 /** The options for starting a cluster from the data of another one. */
 export const restoreFlags = {
-	restore: { kind: "string", usage: "Start with the data from this snapshot", placeholder: "file" },
+	restore: { kind: "string", usage: "Start with the data from this snapshot or backup", placeholder: "file" },
 	"restore-identity": {
 		kind: "string",
-		usage: "With -restore: a lost server's cluster/identity.json, which lets the existing clients rejoin automatically",
+		usage:
+			"With -restore: a lost server's cluster/identity.json, which lets the existing clients rejoin automatically, or none (default: the backup's own)",
 		placeholder: "file",
 	},
 	force: {
 		kind: "bool",
-		usage: "With -restore-identity: continue even if a previous server can be reached, or secrets are lost",
+		usage: "With an identity: continue even if a previous server can be reached, or secrets are lost",
 	},
 } as const;
 
@@ -68,7 +69,7 @@ export async function beginCluster(
 	}
 
 	const snapshot = await readBackup(backup);
-	const previous = previousIdentity === undefined ? undefined : await readPreviousCluster(previousIdentity, snapshot);
+	const previous = await readPreviousCluster(previousIdentity, snapshot);
 	// With the lost cluster's CA and gossip key, that cluster's agents can rejoin.
 	const keepsAgents = previous !== undefined;
 	if (keepsAgents) requireUnusedNodeName(config.nodeName, snapshot);

@@ -51,14 +51,28 @@ export async function readBackup(file: string): Promise<SnapshotContent> {
 }
 
 /**
- * Reads the identity file of a server of the previous cluster. Fails with `IDENTITY_INVALID` if the file is unusable
- * or belongs to another cluster.
+ * Reads the identity of a server of the previous cluster from `file`, or else from the backup's own archive. Returns
+ * undefined if there is none, or if `file` is `none`. Fails with `IDENTITY_INVALID` if the identity is unusable or
+ * belongs to another cluster.
  */
-export async function readPreviousCluster(file: string, snapshot: SnapshotContent): Promise<PreviousCluster> {
-	const { records } = snapshot;
+export async function readPreviousCluster(
+	file: string | undefined,
+	snapshot: SnapshotContent,
+): Promise<PreviousCluster | undefined> {
+	if (file === "none") return undefined;
+	if (file === undefined) {
+		const { identity } = snapshot;
+		return identity === undefined ? undefined : parsePreviousCluster("the backup's identity", identity, snapshot);
+	}
+
 	const text = await readFile(file, "utf8").catch((error: unknown) => {
 		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${describeFileError(error)}`);
 	});
+	return parsePreviousCluster(file, text, snapshot);
+}
+
+function parsePreviousCluster(file: string, text: string, snapshot: SnapshotContent): PreviousCluster {
+	const { records } = snapshot;
 	const identity = parseIdentity(file, text);
 
 	const access = signerAccess(identity);
@@ -135,7 +149,7 @@ export async function requireLostServers({ servers }: PreviousCluster): Promise<
 	if (first === undefined) return;
 	throw new DiscoError(
 		"SERVERS_ALIVE",
-		`the server at ${first} can be reached, so the cluster of this snapshot is still running. To test the backup, run disco snapshot verify FILE, or leave out -restore-identity. To replace the cluster, stop its servers first. If another program is listening there, use -force`,
+		`the server at ${first} can be reached, so the cluster of this snapshot is still running. To test the backup, run disco snapshot verify FILE, or use -restore-identity=none. To replace the cluster, stop its servers first. If another program is listening there, use -force`,
 	);
 }
 

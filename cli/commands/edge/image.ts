@@ -1,7 +1,7 @@
 import type { CommandIo } from "../../command.ts";
 
 /** The agent's data directory in the disco-edge image. */
-const edgeAgentDir = "/data/agent";
+export const edgeAgentDir = "/data/agent";
 /** The value of XDG_CONFIG_HOME in the disco-edge image, which no other image has. */
 const configDir = `${edgeAgentDir}/config`;
 export const edgeProfileFile = `${configDir}/disco/profile.json`;

@@ -15,6 +15,13 @@ export interface SnapshotMeta {
 	readonly Version: number;
 }
 
+interface SnapshotFile {
+	readonly meta: SnapshotMeta;
+	readonly state: Uint8Array;
+	/** All files of the archive. One from `disco backup` also has `identity.json`, and may have `profile.json`. */
+	readonly files: ReadonlyMap<string, Uint8Array>;
+}
+
 /**
  * Limits the unpacked size, because this command unpacks the snapshot in memory. The servers can read larger snapshots,
  * because they unpack them as a stream.
@@ -25,7 +32,7 @@ const unpackedBytesMax = 2 * 1024 * 1024 * 1024;
  * Reads a disco or Consul snapshot file, which is a gzipped tar archive of `meta.json`, `state.bin` and their
  * `SHA256SUMS`. Errors: `FILE_UNREADABLE`, and `SNAPSHOT_INVALID` if the file is not a snapshot or a checksum is wrong.
  */
-export async function readSnapshot(file: string): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array }> {
+export async function readSnapshot(file: string): Promise<SnapshotFile> {
 	const packed = await readFile(file).catch((error: unknown) => {
 		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${describeFileError(error)}`);
 	});
@@ -51,7 +58,7 @@ export async function readSnapshot(file: string): Promise<{ readonly meta: Snaps
 	}
 
 	try {
-		return { meta: JSON.parse(Buffer.from(meta).toString("utf8")) as SnapshotMeta, state };
+		return { meta: JSON.parse(Buffer.from(meta).toString("utf8")) as SnapshotMeta, state, files };
 	} catch (error) {
 		throw invalidSnapshot(`meta.json: ${errorMessage(error)}`);
 	}

@@ -1,8 +1,11 @@
 import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
 import type { Client } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { encodeTar } from "../../../lib/formats/tar.ts";
 import { describeFileError } from "../../../lib/node/file-reason.ts";
 import { showElapsedTime } from "../../../lib/terminal/progress.ts";
 import { shellWord } from "../../../lib/text/shell.ts";
@@ -25,15 +28,18 @@ export const snapshotRestore = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one FILE");
 		const [file = ""] = rest;
-		const content = await readFile(file).catch((error: unknown) => {
+		const packed = await readFile(file).catch((error: unknown) => {
 			throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${describeFileError(error)}`);
 		});
 
-		io.stderr(formatRestoreWarnings((await readSnapshot(file)).state));
+		const { state, files } = await readSnapshot(file);
+		io.stderr(formatRestoreWarnings(state));
 		if (values["dry-run"] === true) {
 			io.stdout(`${file} can be restored.\n`);
 			return 0;
 		}
+
+		const content = files.has("identity.json") ? await packWithoutSecrets(files) : packed;
 
 		// Restoring a large state can take a long time, so show the elapsed time and disable the request's timeout.
 		const elapsedDisplay = showElapsedTime(`restoring ${content.length} bytes`);
@@ -59,6 +65,13 @@ export const snapshotRestore = simpleCommand({
 		return 0;
 	},
 });
+
+/** Returns the snapshot of a backup archive. Its keys and its token must not travel to the agent. */
+export function packWithoutSecrets(files: ReadonlyMap<string, Uint8Array>): Promise<Buffer> {
+	const kept = [...files].filter(([name]) => name !== "identity.json" && name !== "profile.json");
+	const entries = kept.map(([name, content]) => ({ name, pieces: [content] }));
+	return promisify(gzip)(Buffer.concat([...encodeTar(entries, Date.now())]));
+}
 
 /**
  * Saves the state that is about to be replaced, next to the snapshot or else in the temporary directory. Returns a

@@ -30,7 +30,7 @@ export const snapshotVerify = simpleCommand({
 		io.stderr(formatRestoreWarnings(state));
 		const content = await readBackup(file);
 		const summary = summarizeSnapshot(content);
-		const previous = values.identity === undefined ? undefined : await readPreviousCluster(values.identity, content);
+		const previous = await readPreviousCluster(values.identity, content);
 		const lostSecrets = previous && describeLostSecrets(content, previous);
 		if (lostSecrets !== undefined) throw new DiscoError("IDENTITY_INVALID", lostSecrets);
 
@@ -56,7 +56,9 @@ export const snapshotVerify = simpleCommand({
 			["Sessions", String(summary.Sessions)],
 			["Prepared queries", String(summary.Queries)],
 			["Access control", `${summary.Tokens} tokens, ${summary.Policies} policies, ${summary.Roles} roles`],
-			...(values.identity === undefined ? [] : [["Identity", `${values.identity} belongs to this cluster`]]),
+			...(previous === undefined
+				? []
+				: [["Identity", `${values.identity ?? "the backup's own"} belongs to this cluster`]]),
 		];
 		io.stdout(`${formatColumns(rows)}\n${file} can be restored.\n`);
 		return 0;
