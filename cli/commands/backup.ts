@@ -64,12 +64,12 @@ can decrypt every secret. Commands that read a snapshot accept it.`,
 /** Reads the identity from a data directory, or else from the disco-edge container. Error: `IDENTITY_MISSING`. */
 async function readServerIdentity(dataDir: string | undefined, container: string | undefined, io: CommandIo) {
 	const path = identityPath(dataDir ?? (runsInEdge(io.env) ? edgeAgentDir : defaultDataDir(io)));
-	const isLoggedInToEdge = readProfile(io.env)?.login?.startsWith("docker:") === true;
-	const usesDocker = dataDir === undefined && (container !== undefined || isLoggedInToEdge || !existsSync(path));
+	const name = container ?? /^docker:(.+)/.exec(readProfile(io.env)?.login ?? "")?.[1];
+	const usesDocker = dataDir === undefined && (name !== undefined || !existsSync(path));
 
 	try {
 		if (!usesDocker) return await readFile(path, "utf8");
-		return await new EdgeEngine(io.env).readFile(container ?? "disco", identityPath(edgeAgentDir));
+		return await new EdgeEngine(io.env).readFile(name ?? "disco", identityPath(edgeAgentDir));
 	} catch (error) {
 		throw new DiscoError(
 			"IDENTITY_MISSING",
