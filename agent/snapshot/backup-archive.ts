@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { tarFrame } from "../../lib/formats/tar.ts";
 
 /** The secrets that a backup archive has besides the files of a snapshot, by their names in the archive. */
-export type BackupSecrets = Readonly<Partial<Record<"identity.json" | "profile.json", string | undefined>>>;
+type BackupSecrets = Readonly<Partial<Record<"identity.json" | "profile.json", string | undefined>>>;
 
 /**
  * Writes a snapshot together with its cluster's secrets to a new file that only its owner can ever read. Two gzip

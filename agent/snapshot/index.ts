@@ -1,6 +1,6 @@
 /** Snapshot archives in disco's and in Consul's format. */
 
-export { type BackupSecrets, writeBackupArchive } from "./backup-archive.ts";
+export { writeBackupArchive } from "./backup-archive.ts";
 export { type Backup, openBackupDirectory } from "./backup-directory.ts";
 export { convertToConsulArchive } from "./consul/consul-archive.ts";
 export { readSnapshotContent, type SnapshotContent } from "./content.ts";

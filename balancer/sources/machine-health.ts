@@ -8,7 +8,7 @@ import { nodeMaintenanceId } from "../../protocol/api/index.ts";
 
 const pollMs = 1_000;
 const timeoutMs = 2_000;
-/** How long the sites are still served after the health path has begun to fail. Docker allows 10 s for the whole stop. */
+/** How long the sites stay up after the health path has begun to fail. Docker allows 10 s for the whole stop. */
 const leaveMs = 3_000;
 
 interface Dependencies {

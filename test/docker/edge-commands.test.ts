@@ -1,4 +1,6 @@
-import { chownSync, statSync } from "node:fs";
+import { once } from "node:events";
+import { chownSync, statSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
 import { newDir } from "../routes/support.ts";
@@ -11,6 +13,7 @@ import { runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
 const machine = edgeMachine();
 const dir = newDir();
 const site = { addresses: ["127.0.0.1"], hosts: ["echo.test"] };
+const usedPort = createServer();
 const secret = "Xq7horse";
 
 async function disco(...words: readonly string[]) {
@@ -25,6 +28,7 @@ const inspect = (field: string) => machine.docker("inspect", "-f", `{{json ${fie
 const containers = () => machine.docker("ps", "-a", "--filter=name=^disco", "--format={{.Names}}");
 
 beforeAll(async () => {
+	await once(usedPort.listen(9480, "127.0.0.1"), "listening");
 	await runEcho(machine, "echo.test", "-e", "SERVICE_5000_ROUTE_HOLD=0s");
 	const options = ["--name=disco", "--restart=unless-stopped", "--network=host", "-vdisco:/data", "-eKEPT=a b"];
 	await machine.docker("run", "-d", ...options, ...machine.socketOptions, "disco-edge");
@@ -32,6 +36,7 @@ beforeAll(async () => {
 	expect(await disco("login", "-docker")).toMatchObject({ exitCode: 0 });
 }, 180_000);
 beforeEach(() => onTestFailed(async () => console.error(await machine.logs())));
+afterAll(() => void usedPort.close());
 afterAll(() => machine.remove("echo", "disco-old", "disco-failed").finally(dir.remove));
 
 it("changes a variable and upgrades without a failed request", async () => {
@@ -47,7 +52,7 @@ it("changes a variable and upgrades without a failed request", async () => {
 
 it.each([
 	["is refused before the handover", "DISCO_PROXY_PROTOCOL=true", "needs the load balancer's addresses"],
-	["breaks a program after the handover", "DISCO_METRICS=127.0.0.1:8500", "metrics page exited"],
+	["breaks a program after the handover", "DISCO_METRICS=127.0.0.1:9480", "metrics page exited"],
 ])(
 	"goes back without a failed request from a variable that %s",
 	async (_, variable, reason) => {
@@ -68,7 +73,8 @@ it("reports a failing backup command without quoting it", async () => {
 
 it("verifies both kinds of backup, and restores a secret key from one file", async () => {
 	const [manual, hourly] = [join(dir.path, "manual.tar.gz"), join(dir.path, "hourly.tar.gz")];
-	await disco("kv", "put", "-secret", "password", secret);
+	writeFileSync(join(dir.path, "value"), secret);
+	expect(await disco("kv", "put", "-secret", "password", `@${join(dir.path, "value")}`)).toMatchObject({ exitCode: 0 });
 	expect(await disco("backup", manual)).toEqual(result(0, "snapshot, identity, login"));
 	expect(statSync(manual).mode & 0o777).toBe(0o600);
 

@@ -102,7 +102,11 @@ test.each([
 	["v2", "m2"],
 ] as const)("a TCP route sends %s to a container on %s", async (version, name) => {
 	const machine = { m1, m2 }[name];
-	await machine.run("db", await startMirror(), { route: "tcp://:7000", route_hold: "0s", route_proxy_protocol: version });
+	await machine.run("db", await startMirror(), {
+		route: "tcp://:7000",
+		route_hold: "0s",
+		route_proxy_protocol: version,
+	});
 	onTestFinished(() => machine.remove("db"));
 	const read = (from: string) => readUntilClosed(provider, 7000, from);
 	await until("the route", async () => new RegExp(headers[version](visitor)).test(await read(visitor)));

@@ -15,7 +15,8 @@ export interface Dependencies {
 const takeoverMs = 150_000;
 /** How long a container that has the ports may need to pass its health check. */
 const healthyMs = 20_000;
-const pollMs = 500;
+/** Each poll starts two `docker` processes, which compete with the new container on a small machine. */
+const pollMs = 1_000;
 
 /** What became of a new container. */
 interface Attempt {
