@@ -12,7 +12,9 @@ import { runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
 
 const machine = edgeMachine();
 const dir = newDir();
-const site = { addresses: ["127.0.0.1"], hosts: ["echo.test"] };
+/** Endless streams and WebSockets are left out, because the commands end them with the old container. */
+const kinds = ["fresh", "kept", "freshPost", "post", "http2", "idle", "briefWebSocket"] as const;
+const site = { addresses: ["127.0.0.1"], hosts: ["echo.test"], kinds };
 const usedPort = createServer();
 const secret = "Xq7horse";
 

@@ -30,7 +30,9 @@ test.each(readdirSync(dir))("the proxies accept %s", async (name) => {
 });
 
 test.each(["haproxy", "nginx"] as const)("%s accepts all options together", async (kind) => {
-	const options = labelled.filter((option) => kind === "haproxy" || (worksWithNginx(option) && !option.needs));
+	// The routes here are HTTP, which cannot have the PROXY protocol.
+	const forHttp = labelled.filter(({ key }) => key !== "proxyProtocol");
+	const options = forHttp.filter((option) => kind === "haproxy" || (worksWithNginx(option) && !option.needs));
 	const others = kind === "haproxy" ? ["tcp-and-tls.txt", "by-name.txt", "http3.txt"] : [];
 	const lines = [...others, "settings.txt", ...options.map(({ key }) => fileOf(key))].flatMap(inputOf);
 	expect((await renderAndCheck([...lines, "ROUTE=shop.internal"], kind)).problems).toEqual([]);
