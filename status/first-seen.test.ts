@@ -17,3 +17,10 @@ it("keeps the beginning of a problem until a whole status lacks it, or none has 
 	clock.advance(600_000);
 	expect(since("5")).toBe("5");
 });
+
+it("keeps the beginnings of two tools on one machine apart", () => {
+	const dated = trackFirstSeen(new FakeClock());
+	const tool = (Advice: string, Since: string) => ({ ...problem(Since), Code: "tool-not-ready", Advice }) as Problem;
+	dated([tool("a.cfg", "1")], true);
+	expect(dated([tool("a.cfg", "2"), tool("b.cfg", "2")], true).map(({ Since }) => Since)).toEqual(["1", "2"]);
+});

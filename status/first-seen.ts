@@ -28,7 +28,9 @@ export function trackFirstSeen(
 		if (isComplete) seen = create();
 
 		return problems.map((problem) => {
-			const key = `${problem.Code} ${problem.Subject.Kind} ${problem.Subject.Name}`;
+			// Two tools on one machine have the same subject. Only the advice names the job of each.
+			const job = problem.Code === "tool-not-ready" ? problem.Advice : "";
+			const key = `${problem.Code} ${problem.Subject.Kind} ${problem.Subject.Name} ${job}`;
 			const known = previous.peek(key);
 			const isEarlier = known !== undefined && atMs - known.atMs < forgetAfterMs && known.since < problem.Since;
 			const since = isEarlier ? known.since : problem.Since;

@@ -89,6 +89,24 @@ it("does not merge two addresses into a third", async () => {
 	await ui.leave();
 });
 
+it("keeps the note of a save that meets a conflict", async () => {
+	const page = await edit("noted", "one");
+	await editor(page).fill("two");
+	await button(page, "Save…").click();
+	await page.getByRole("dialog").getByLabel("Note").fill("the reason");
+	await client.kv.put("noted", "three");
+	await page.getByText("Someone saved this change").waitFor();
+	await confirm(page, "Save");
+	await page.getByText("Nothing was saved, because someone else").waitFor();
+
+	await button(page, "Keep mine").click();
+	await button(page, "Save…").click();
+	expect(await page.getByRole("dialog").getByLabel("Note").inputValue()).toBe("the reason");
+	await confirm(page, "Save");
+	await page.getByText("noted was saved.").waitFor();
+	await ui.leave();
+});
+
 it("keeps what was typed during a slow save", async () => {
 	const page = await edit("slow", "one");
 	await editor(page).fill("two");

@@ -75,6 +75,14 @@ it.each([
 	await ui.leave();
 });
 
+it("does not say that a hidden node does not exist", async () => {
+	await client.catalog.register({ Node: "n3", Address: "10.0.0.3" });
+	const page = await openWithRules("dc1/nodes/n3", "no-n3", 'node "n3" { policy = "deny" }');
+	await page.getByText('This token needs node:read for "n3".').waitFor();
+	expect(await page.getByText("does not exist").count()).toBe(0);
+	await ui.leave("404");
+});
+
 it("does not claim that nothing was written when a move is repeated after a lost response", async () => {
 	await client.kv.put("here", "1");
 	const page = await ui.open("dc1/kv/here");

@@ -214,7 +214,7 @@ function hasShortValues({ Before: before, After: after }: TimelineEntry): boolea
 
 function ValueDiff({ entry: { Before: before = "", After: after = "" } }: { readonly entry: TimelineEntry }) {
 	if (before !== null && after !== null) return <Diff before={before} after={after} />;
-	return <p class="quiet">Only text values up to 1 KiB are shown here. See the key's history for others.</p>;
+	return <p class="quiet">Only text up to 1 KiB is shown here, and none of a secret. See the key's history.</p>;
 }
 
 function UndoButton({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEntry }) {

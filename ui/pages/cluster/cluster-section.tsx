@@ -13,6 +13,7 @@ import { Members } from "./members.tsx";
 import { Servers } from "./servers.tsx";
 import { formatFailureTolerance, toleranceAdvice } from "./tolerance.ts";
 
+const tokenCommand = "disco cluster token create -uses=2 server";
 const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=ADDRESS";
 
 const devAgentText = "This development agent is the only server. It keeps its state in memory, and loses it on exit.";
@@ -61,7 +62,13 @@ function Details({ servers, members, datacenters }: Cluster) {
 					<Servers state={servers} members={members} />
 					{servers.Voters.length === 1 && !showsDevAgent() && (
 						<p class="empty">
-							To add two servers, run this on each, with the address of this server: <Command text={joinCommand} />
+							{settings.acls && (
+								<>
+									To add two servers to a secure cluster, begin with <Command text={tokenCommand} />{" "}
+								</>
+							)}
+							{settings.acls ? "In any other cluster" : "To add two servers"}, run this on each, with the address of
+							this server: <Command text={joinCommand} />
 						</p>
 					)}
 				</Section>

@@ -4,6 +4,7 @@ import { shortInstanceName } from "../../../protocol/catalog/instance-name.ts";
 import { type BriefNode, useFullChecks, useNode } from "../../api/catalog.ts";
 import { staleness } from "../../api/live.ts";
 import { describeVersion, isServer, useMembers } from "../../api/members.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { afterStatus, ejectionOf, instanceState, lostServers } from "../../api/situation.ts";
 import { type Check, checkName, Outputs, worstFirst } from "../../components/checks.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
@@ -31,6 +32,11 @@ import { LostServerCard } from "../cluster/lost-servers.tsx";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { useRoundTrips } from "./round-trips.ts";
 import { Sessions } from "./sessions.tsx";
+
+function describeAbsence(removedAt: Date | null | undefined): string {
+	const state = removedAt ? `left the catalog at ${formatTime(removedAt)}` : "does not exist";
+	return `This node ${state}. It will appear here when it joins.`;
+}
 
 /** Shows what runs on a node, and whether it is reachable. */
 export function NodePage({ name }: { readonly name: string }) {
@@ -64,10 +70,8 @@ export function NodePage({ name }: { readonly name: string }) {
 					) : (
 						!lostServer && (
 							<p class="empty">
-								{removedAt.current
-									? `This node left the catalog at ${formatTime(removedAt.current)}.`
-									: "This node does not exist."}{" "}
-								It will appear here when it joins.
+								{denialFor({ Resource: "node", Access: "read", Segment: name }).value ??
+									describeAbsence(removedAt.current)}
 							</p>
 						)
 					)

@@ -1,5 +1,6 @@
 import { useNodes } from "../../api/catalog.ts";
 import { describeVersion, isServer, useMembers } from "../../api/members.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { lostServers } from "../../api/situation.ts";
 import { CopyJson } from "../../components/copy.tsx";
 import { metaPairs } from "../../components/facts.tsx";
@@ -31,12 +32,13 @@ export function NodesPage() {
 
 function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 	const members = useMembers(nodes.length);
+	const seesServers = denialFor({ Resource: "service", Access: "read", Segment: "consul" }).value === undefined;
 	const rows = nodes.map((node) => {
 		const { name, address, summary, isLost } = node;
 		const member = members?.get(name);
 		const texts = [[name, address, ...metaPairs(summary?.Meta)].join("\n").toLowerCase()];
 		// Each server is also registered as an instance of the `consul` service, which the UI hides. Do not count it.
-		const services = summary && Math.max(0, summary.ServiceCount - Number(isServer(member)));
+		const services = summary && Math.max(0, summary.ServiceCount - Number(seesServers && isServer(member)));
 		return {
 			...node,
 			texts,

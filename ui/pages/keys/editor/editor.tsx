@@ -32,6 +32,8 @@ interface Draft {
 	readonly flags: string;
 	/** Set if the key is a secret, or if the user has chosen whether it is one. */
 	readonly isSecret?: boolean;
+	/** The note of a save that has met a conflict. */
+	readonly note?: string;
 }
 
 /**
@@ -81,15 +83,20 @@ export function EditKey({ name, current, close, openEditor }: EditKeyProps) {
 		else if (base !== null) updateDraft({ base: { ...base, bytes: new TextEncoder().encode(savedText) } });
 	};
 
+	const keepNote = (note: string) => updateDraft({ note });
+
 	const save = () => {
-		confirmSave({ name, latest: () => draft.peek(), language: language.peek(), saved }).catch((error: unknown) => {
-			notify(`Nothing was saved: ${describeError(error)}`);
-		});
+		confirmSave({ name, latest: () => draft.peek(), language: language.peek(), saved, keepNote }).catch(
+			(error: unknown) => {
+				notify(`Nothing was saved: ${describeError(error)}`);
+			},
+		);
 	};
 
 	useEffect(() => {
 		// Locking a key changes its index but not its value. Adopt the new index, or the check-and-set write would fail.
 		if (!hasConflict && base?.index !== current?.index) updateDraft({ base: current });
+		if (hasConflict) hint.value = "";
 	}, [current, hasConflict]);
 
 	useEffect(() => {
@@ -245,9 +252,9 @@ function ConflictNotice({ base, current, mine, rebase }: ConflictNoticeProps) {
 			<p>
 				{current === null
 					? "Someone deleted this key while you were editing."
-					: "Someone saved this change while you were editing:"}
+					: `Someone saved ${current.isSecret ? "a secret" : "this change"} while you were editing:`}
 			</p>
-			{current !== null && <Diff before={decodeValue(base)} after={theirs} />}
+			{current !== null && !current.isSecret && <Diff before={decodeValue(base)} after={theirs} />}
 			<p class="actions">
 				{isText && (
 					<>
@@ -274,10 +281,11 @@ interface SaveOptions {
 	readonly language: Language;
 	/** Called after the text has been written. */
 	readonly saved: (text: string) => void;
+	readonly keepNote: (note: string) => void;
 }
 
 /** Shows the changed lines and any syntax errors, and writes the text once the user confirms. */
-async function confirmSave({ name, latest, language, saved }: SaveOptions): Promise<void> {
+async function confirmSave({ name, latest, language, saved, keepNote }: SaveOptions): Promise<void> {
 	let text: string;
 	let checkResult: Awaited<ReturnType<typeof findSyntaxErrors>>;
 	// Check again if the user kept typing during the check.
@@ -295,6 +303,7 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 			saved(text);
 			await reportWrite(`${name} was saved.`, value);
 		} else {
+			keepNote(note);
 			notify("Nothing was saved, because someone else changed the key first. Their change appears above the editor.");
 		}
 	};
@@ -321,7 +330,7 @@ async function confirmSave({ name, latest, language, saved }: SaveOptions): Prom
 			</>
 		),
 		verb: errors.length > 0 ? "Save anyway" : "Save",
-		field: { label: "Note" },
+		field: { label: "Note", initial: latest().note ?? "" },
 		run: save,
 	});
 }
