@@ -24,14 +24,17 @@ const owner = "all-in-one";
  * Returns the programs of the disco-all image. `args` are passed to the agent. Only the registrator runs as root,
  * because root owns the Docker socket.
  */
-export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: Environment): Image {
+export function allPrograms(
+	args: readonly string[],
+	{ DISCO_NOTIFY, DISCO_BACKUP_COMMAND, ...env }: Environment,
+): Image {
 	const serverArgs = ["-server", "-bootstrap", "-data-dir=/data", `-node=${env["DISCO_NODE"] ?? "docker"}`];
 	const agent = childProgram(
 		nodeProcesses,
 		"agent",
 		["disco", "agent", ...serverArgs, "-client=0.0.0.0", "-ui", ...args],
 		{
-			env: { ...sharedVariables(env, args), DISCO_NOTIFY, DISCO_CONTAINER_OWNER: owner },
+			env: { ...sharedVariables(env, args), DISCO_NOTIFY, DISCO_BACKUP_COMMAND, DISCO_CONTAINER_OWNER: owner },
 			user: lookUpUser("disco"),
 		},
 	);

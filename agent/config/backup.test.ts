@@ -32,7 +32,7 @@ it("refuses a DISCO_BACKUP_COMMAND that would never run, except on a client", ()
 		archiveCommand({ DISCO_BACKUP_COMMAND: "a" }, { ...agent, ...change });
 
 	expect([read({}), read({ isServer: false, backup: undefined })]).toEqual(["a", ""]);
-	expect(() => read({ isSecure: false })).toThrow("needs a secure cluster");
+	expect(read({ isSecure: false, backup: undefined })).toBe("a");
 	expect(() => read({ backup: undefined })).toThrow("needs backups");
 	expect(() => read({ backup: load('backup { command = "b" }', ...server) })).toThrow("only one of");
 });

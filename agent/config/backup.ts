@@ -48,8 +48,9 @@ export function archiveCommand(
 ): string {
 	const command = env["DISCO_BACKUP_COMMAND"]?.trim() ?? "";
 	if (command === "" || !agent.isServer) return "";
+	// `cluster init` loads the configuration before it creates the identity, so only the agent's start can refuse this.
+	if (!agent.isSecure) return command;
 
-	if (!agent.isSecure) throw invalid("DISCO_BACKUP_COMMAND needs a secure cluster's identity; use backup.command");
 	if (agent.backup === undefined) throw invalid("DISCO_BACKUP_COMMAND needs backups; set backup { enabled = true }");
 	if (agent.backup.command !== "") throw invalid("set only one of DISCO_BACKUP_COMMAND and backup.command");
 	return command;

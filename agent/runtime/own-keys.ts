@@ -1,3 +1,4 @@
+import { errorCode } from "../../lib/errors.ts";
 import type { Endpoints, ReadOptions, Result } from "../endpoints/index.ts";
 import { type RouteReader, requireFamily } from "../http/index.ts";
 import { anonymousToken } from "../security/policy/index.ts";
@@ -39,8 +40,12 @@ export function createRouteReader(context: AgentContext, datacenter: OwnDatacent
 		if (server !== undefined && server.engine.leadership?.isLeader() !== false)
 			return call(server.unguardedEndpoints(), options);
 
-		const own = await call(endpoints, { ...options, token: clientToken(context) });
-		return own.filteredByAcls ? call(endpoints, { ...options, token: caller.token || anonymousToken.secretId }) : own;
+		const own = await call(endpoints, { ...options, token: clientToken(context) }).catch((error: unknown) => {
+			if (errorCode(error) !== "PERMISSION_DENIED") throw error;
+		});
+		return own && !own.filteredByAcls
+			? own
+			: call(endpoints, { ...options, token: caller.token || anonymousToken.secretId });
 	}
 
 	return {

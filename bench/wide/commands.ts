@@ -155,7 +155,9 @@ export const commandsWithoutRow: Readonly<Record<string, string>> = {
 		operator raft transfer-leader, routes add, routes adopt, routes ca, routes move, routes options delete,
 		routes options set, routes release, routes remove, routes renew, routes reserve, rtt, services weight,
 		tls ca create, tls cert create, troubleshoot ports, version`,
-	"runs for a given time, or until it is stopped": "agent, connect, debug, dev, lock, monitor, trace, ui",
+	"runs for a given time, or until it is stopped":
+		"agent, connect, debug, dev, edge set, edge upgrade, lock, monitor, trace, ui",
+	"adds two small files to `snapshot save`": "backup",
 	"reads a log of limited length": "acl suggest, routes log",
 	"grows with the number of agents, which a single agent cannot show":
 		"cluster secure, cluster status, doctor, event, exec, keyring, members, migrate, reachability",

@@ -116,6 +116,11 @@ test("disco routes add accepts a name below .internal that is not one of disco's
 	expect(await disco("routes add a.example.com http://nas.internal", script)).toMatchObject({ result: 0 });
 });
 
+test.each([400, 403])("disco routes add adds an ordinary route if listing the domains gives %i", async (status) => {
+	const script = { "GET /v1/disco/domains": new Failure(status), "PUT /v1/txn": { Results: [] } };
+	expect(await disco("routes add a.example.com http://10.0.0.1", script)).toMatchObject({ result: 0 });
+});
+
 test.each<[string, Script, string]>([
 	["routes add a.example.com http://web.internal", ownedBy("web", "app.example.com"), "routes add a.example.com web"],
 	["routes add a.example.com api.internal:80", ownedBy("web", "http://api.internal"), "routes add a.example.com web"],

@@ -22,26 +22,30 @@ export async function addDomain(client: Client, domain: string, service: string)
 	return host;
 }
 
-/** Lists the domains of services, or only those with this name. Consul and older agents have none. */
-export async function readDomains(client: Client, host?: string): Promise<readonly Domain[]> {
+/**
+ * Lists the domains of services, or only those with this name. Consul and older agents have none. The result is
+ * undefined if the token may not list them, or in another datacenter, where routes must stay manageable.
+ */
+export async function readDomains(client: Client, host?: string): Promise<readonly Domain[] | undefined> {
 	if (host !== undefined && !isDomain(host)) return [];
 
 	return client.domains.list(host === undefined ? {} : { domain: host }).catch((error: unknown) => {
 		if (isHttpStatus(error, 404)) return [];
+		if (isHttpStatus(error, 400) || isHttpStatus(error, 403)) return undefined;
 		throw error;
 	});
 }
 
 /** Removes a domain, also from the services that were refused it and would get it next. Returns whether it existed. */
 export async function removeDomain(client: Client, { host, path }: RouteAddress): Promise<boolean> {
-	const domains = path === "" ? await readDomains(client, host) : [];
+	const domains = (path === "" && (await readDomains(client, host))) || [];
 	for (const { Service } of domains.toReversed()) await client.domains.remove(host, Service);
 	return domains.length > 0;
 }
 
 /** Rejects a route that would take a host from the service that it was given to. Error: `ROUTE_REFUSED`. */
 export async function rejectGivenHost(client: Client, { host }: RouteAddress): Promise<void> {
-	const domain = (await readDomains(client, host)).find(({ State }) => State !== "refused");
+	const domain = (await readDomains(client, host))?.find(({ State }) => State !== "refused");
 	if (domain !== undefined)
 		throw new DiscoError(
 			"ROUTE_REFUSED",

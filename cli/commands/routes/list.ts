@@ -120,13 +120,7 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 
 	// Only the leader can list all domains, and a limited agent cannot. The status still has those that do not work.
 	const reported = [...reportedDomains([{ Domains: { Index: 0, Groups: status?.Domains ?? [] } }]).values()];
-	const domains =
-		status === undefined || !hasLeader(status)
-			? reported
-			: await readDomains(client).catch((error: unknown) => {
-					if (isHttpStatus(error, 403)) return reported;
-					throw error;
-				});
+	const domains = status === undefined || !hasLeader(status) ? reported : ((await readDomains(client)) ?? reported);
 	return { routes, domains, balancers, problems };
 }
 
