@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { pause } from "../../lib/env/index.ts";
 import { type Mount, parseMounts, sourceOf } from "../../lib/node/mount-table.ts";
 import { findNetworkNumber, readFromProc } from "../../lib/node/network-namespace.ts";
-import { readProcFile } from "../../lib/process/process-table.ts";
+import { readProcess, readProcFile } from "../../lib/process/process-table.ts";
 import type { Dependency } from "./dependency.ts";
 import { type ConfigFiles, expand, findRealPath, listNginxFiles, readConfigText } from "./nginx-includes.ts";
 
@@ -13,6 +13,8 @@ export type ProxyKind = "haproxy" | "nginx";
 const pauseMs = { min: 100, max: 60_000 };
 /** The dependency's index says which proxy has been seen. It never falls. */
 const seen = { none: 1, local: 2, inContainer: 3 };
+/** The unit of the times in `/proc`. */
+const tickMs = 10;
 const nginxFiles = ["/etc/nginx/nginx.conf", "/usr/local/nginx/conf/nginx.conf", "/usr/local/etc/nginx/nginx.conf"];
 
 /**
@@ -58,6 +60,8 @@ export interface ProxyProcess {
 	/** The files and directories that its command line names. */
 	readonly paths: readonly string[];
 	listFiles(): ConfigFiles;
+	/** Returns how long its newest worker has run, or undefined if it has none. */
+	workerAgeMs(): number | undefined;
 	hasMounted(file: string): boolean;
 }
 
@@ -69,6 +73,7 @@ export function listProxies(kind: ProxyKind): readonly ProxyProcess[] {
 	const mountsOf = (pid: number | "self") => parseMounts(readProcFile(pid, "mountinfo"));
 	const pids = readdirSync("/proc").filter((pid) => /^\d+$/.test(pid) && read(pid, "comm").startsWith(kind));
 
+	const workerAges = listWorkerAges(pids);
 	return pids.map((pid) => {
 		const directory = readFromProc(() => readlinkSync(`/proc/${pid}/cwd`));
 		const commandLine = read(pid, "cmdline");
@@ -80,9 +85,19 @@ export function listProxies(kind: ProxyKind): readonly ProxyProcess[] {
 			isLocal: findNetworkNumber(pid) === ownNetwork,
 			paths,
 			listFiles: () => (files ??= listConfigFiles(kind, paths, namedCount)),
+			workerAgeMs: () => workerAges.get(Number(pid)),
 			hasMounted: (file) => isMountedElsewhere(file, mountsOf("self"), mountsOf(Number(pid))),
 		};
 	});
+}
+
+/** Returns the age of each parent's newest child. It counts from our own start, because containers can fake uptime. */
+function listWorkerAges(pids: readonly string[]): ReadonlyMap<number, number> {
+	const ownTicks = readProcess(process.pid)?.startTicks ?? Number.NaN;
+	const workers = pids.flatMap((pid) => readProcess(Number(pid)) ?? []).sort((a, b) => a.startTicks - b.startTicks);
+	return new Map(
+		workers.map(({ parent, startTicks }) => [parent, process.uptime() * 1000 - (startTicks - ownTicks) * tickMs]),
+	);
 }
 
 /**

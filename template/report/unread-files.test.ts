@@ -22,12 +22,22 @@ function generate(kind: ProxyKind, name: string, { includes = "", text = texts[k
 	while (file !== main && statSync(file).ctimeMs <= statSync(main).ctimeMs);
 
 	const paths = [main];
-	const proxy = { isLocal: true, paths, listFiles: () => listConfigFiles(kind, paths), hasMounted: () => isMounted };
-	const time = { nowMs: 0, searches: 0 };
-	const watch = watchUnreadFiles([file], { monotonicMs: () => time.nowMs }, (wanted) => {
-		time.searches++;
-		return wanted === kind ? [proxy] : [];
-	});
+	const proxy = {
+		isLocal: true,
+		paths,
+		listFiles: () => listConfigFiles(kind, paths),
+		hasMounted: () => isMounted,
+		workerAgeMs: () => time.workerAgeMs,
+	};
+	const time = { nowMs: 0, searches: 0, workerAgeMs: 0 };
+	const watch = watchUnreadFiles(
+		[file],
+		{ monotonicMs: () => time.nowMs, nowMs: () => statSync(file).mtimeMs + time.nowMs },
+		(wanted) => {
+			time.searches++;
+			return wanted === kind ? [proxy] : [];
+		},
+	);
 	watch.noteChange();
 	return { watch, main, file, paths, proxy, time, write };
 }
@@ -63,7 +73,7 @@ it("does not report a file that a command has converted, also after a later chan
 	do write(file, "backend api\n  server a\n");
 	while (statSync(file).ctimeMs <= statSync(main).ctimeMs);
 
-	const afterReload = watchUnreadFiles([file], { monotonicMs: () => 0 }, () => [proxy]);
+	const afterReload = watchUnreadFiles([file], { monotonicMs: () => 0, nowMs: () => 0 }, () => [proxy]);
 	for (const each of [watch, afterReload]) {
 		each.noteChange();
 		expect(each.problem()).toBeUndefined();
@@ -83,4 +93,16 @@ it("lists no processes at rest, and once for a burst of changes", () => {
 		watch.problem();
 	}
 	expect(time.searches).toBe(2);
+});
+
+it("reports an nginx whose workers are older than its file, after the time for a reload and until the next one", () => {
+	const { watch, file, time } = generate("nginx", "proxy/api.conf", { includes: "include api.conf;" });
+	const problemAt = (nowMs: number, workerAgeMs: number) => {
+		Object.assign(time, { nowMs, workerAgeMs });
+		return watch.problem();
+	};
+
+	expect(problemAt(1_000, 60_000)).toBeUndefined();
+	expect(problemAt(11_000, 70_000)).toContain(`nginx has not loaded the new ${file};`);
+	expect(problemAt(16_000, 1_000)).toBeUndefined();
 });

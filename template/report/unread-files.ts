@@ -5,6 +5,10 @@ import { findRealPath, listProxies, type ProxyKind, type ProxyProcess, readConfi
 
 /** The processes are listed at most this often, so that the search stays off the path of a change. */
 const intervalMs = 5_000;
+/** How long nginx may take to start new workers for a file. */
+const reloadMs = 10_000;
+/** A worker's start is known only to this precision. */
+const toleranceMs = 2_000;
 
 /** What makes a file a configuration of each proxy, and not a certificate, a map or a list of passwords. */
 const configPatterns: Readonly<Record<ProxyKind, RegExp>> = {
@@ -18,7 +22,7 @@ const configPatterns: Readonly<Record<ProxyKind, RegExp>> = {
  */
 const firstWrites = new Map<string, number>();
 
-/** Notices a generated file that lies among the configuration of a running proxy, which does not read it. */
+/** Notices a generated file that the running proxy beside it does not read, or that nginx has not loaded again. */
 export interface UnreadFiles {
 	/** Call it after the commands have run. */
 	noteChange(): void;
@@ -27,13 +31,25 @@ export interface UnreadFiles {
 
 export function watchUnreadFiles(
 	destinations: readonly string[],
-	clock: Pick<Clock, "monotonicMs">,
+	clock: Pick<Clock, "monotonicMs" | "nowMs">,
 	findProxies: (kind: ProxyKind) => readonly ProxyProcess[] = listProxies,
 ): UnreadFiles {
 	let problems = new Map<string, string>();
 	const watched = new Set(destinations);
 	let hasChanged = false;
 	let searchedAtMs = Number.NEGATIVE_INFINITY;
+
+	// `nginx -s reload` also succeeds if nginx then refuses the files, so only new workers show that it has loaded them.
+	function judgeReload(file: string, proxies: readonly ProxyProcess[]): void {
+		const fileAgeMs = clock.nowMs() - (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0);
+		const path = findRealPath(file) ?? "";
+		const readers = proxies.filter((proxy) => proxy.isLocal && proxy.listFiles().paths.includes(path));
+		const ages = readers.flatMap((proxy) => proxy.workerAgeMs() ?? []);
+		if (ages.length === 0 || !ages.every((ageMs) => ageMs > fileAgeMs + toleranceMs)) return;
+
+		if (fileAgeMs < reloadMs) hasChanged = true;
+		else problems.set(file, `nginx has not loaded the new ${file}; fix what its error log names, and reload it`);
+	}
 
 	function search(): ReadonlyMap<string, string> {
 		if ((!hasChanged && problems.size === 0) || clock.monotonicMs() - searchedAtMs < intervalMs) return problems;
@@ -50,8 +66,9 @@ export function watchUnreadFiles(
 				const isCopy = (path: string) =>
 					!ownFiles.has(path) && changedAtMs(path) >= writtenAtMs && isConfig(kind, path);
 				const main = findNeighbour(file, proxies, isCopy);
-				if (main === undefined) continue;
-				problems.set(file, `${kind} loads ${main}, and not ${file}; correct the destination, or include that file`);
+				if (main !== undefined)
+					problems.set(file, `${kind} loads ${main}, and not ${file}; correct the destination, or include that file`);
+				else if (kind === "nginx") judgeReload(file, proxies);
 			}
 		}
 		return problems;
