@@ -12,7 +12,7 @@ import { entriesOf, namesIn, sectionOf } from "./reference-entries.ts";
 it("the reference has one entry for each template function, and no others", async () => {
 	const helpers = {
 		...scratchHelpers(() => new Map()),
-		...logHelper(silentLogger, ""),
+		...logHelper(silentLogger, "", String),
 		...blockHelpers({ iterationsLeft: 0 }),
 	};
 	const handlebarsBuiltins = ["if", "unless", "with", "lookup"];

@@ -22,8 +22,8 @@ export async function sendArchive({ path, timeMs }: Backup, settings: ArchiveSet
 	const secrets = {
 		"identity.json": await readFile(settings.identityFile, "utf8"),
 		"profile.json": await readFile(settings.profileFile, "utf8").catch((error: unknown) => {
-			// A server on which nobody has logged in has no profile.
-			if (errorCode(error) !== "ENOENT") throw error;
+			// Nobody may have logged in here, or only root, as on a joined disco-edge. `disco login -server` makes a new one.
+			if (errorCode(error) !== "ENOENT" && errorCode(error) !== "EACCES") throw error;
 			return undefined;
 		}),
 	};
