@@ -30,6 +30,13 @@ beforeAll(async () => {
 	await create("other");
 	await docker("start", "leases-shop");
 	await untilServed();
+
+	// HAProxy serves a moment before the balancer's report reaches the agent.
+	const readRoutes = () => outcome("docker", ["exec", "disco", "disco", "routes"]);
+	await eventually("the route is reported", async () => {
+		const { exitCode, stdout } = await readRoutes();
+		return exitCode === 0 && stdout.includes("shop.test");
+	});
 }, 120_000);
 beforeEach(() => onTestFailed(async () => console.error(await machine.logs())));
 afterAll(() => machine.remove("leases-shop", "leases-other"));
